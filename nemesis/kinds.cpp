@@ -164,7 +164,10 @@ action::Any read_membership(Parameters& p) {
                                       .keeps_running = p.flag("keeps_running"),
                                       .once = p.flag("once"),
                                       .non_voter = p.flag("non_voter"),
-                                      .contact = p.node("contact")};
+                                      .contact = p.node("contact"),
+                                      .promotes = p.flag("promote")};
+  if (membership.promotes && (!membership.grows || membership.once || membership.non_voter))
+    p.refuse(Error::bad_input("'promote' applies only to the change 'grow', without other parameters", "remove it"));
   if (!membership.contact.empty() && (membership.grows || !membership.once))
     p.refuse(Error::bad_input("'contact' applies only to a removal that is requested once", "remove it"));
   if (membership.non_voter && (!membership.grows || membership.once))
@@ -258,7 +261,7 @@ action::Any read_enospc(Parameters& p) {
 
 action::Any read_slow_disk(Parameters& p) {
   p.need("latency");
-  return action::SlowDisk{p.duration("latency").value_or(Duration())};
+  return action::SlowDisk{p.duration("latency").value_or(Duration()), p.count("nth").value_or(0)};
 }
 
 action::Any read_bit_flip(Parameters& p) {

@@ -233,6 +233,8 @@ std::string disk_text(const Fault& fault) {
                        p.get("pages") == Value("keep") ? "" : ", and its pages are dropped");
   }
   if (fault.kind == "enospc") return fmt::format("{} is full after {} more", disk, text_of(p.get("bytes")));
+  if (fault.kind == "slow_disk" && !p.get("nth").is_null())
+    return fmt::format("{} holds its file call {}", disk, text_of(p.get("nth")));
   if (fault.kind == "slow_disk") return fmt::format("{} takes {} for a call", disk, text_of(p.get("latency")));
   if (fault.kind == "bit_flip") {
     const std::string bits = p.get("bits").is_null() ? "1" : text_of(p.get("bits"));
@@ -253,6 +255,7 @@ std::string membership_text(const Fault& fault) {
     const bool grows = fault.parameters.get("change") == Value("grow");
     return fmt::format("{} is asked once to {}", whom(fault), grows ? "add a member" : "remove itself");
   }
+  if (fault.parameters.get("promote") == Value(true)) return "the member without a vote is promoted";
   if (fault.parameters.get("non_voter") == Value(true)) return "a member without a vote joins";
   if (fault.parameters.get("change") == Value("grow")) return "a new member joins";
   return fmt::format("{} {} removed from the cluster{}", whom(fault), is_or_are(fault),

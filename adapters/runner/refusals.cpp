@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "episodes/message_reading.hpp"
 #include "history/base/phrases.hpp"
 #include "sampling.hpp"
 #include "targets.hpp"
@@ -58,6 +59,8 @@ Result<void> refuse_package(const RunConfig& config, live::Target& target, const
   if (name == actions_package && !system.description)
     return Error::bad_input(what + ": only a description has [actions]",
                             "etcd and raft support compact, defragment and transfer");
+  if (system.nodes == 1 && name == "partition" && plays_tests(config.faults))
+    return {};  // A walk leaves those steps out.
   if (system.nodes == 1 && is_between_nodes({.kind = std::string(package.value()->kind)})) return one_node(what);
   const Answer answer = ask(target, *package.value(), config.faults);
   // What the machine lacks is said when it was tried.

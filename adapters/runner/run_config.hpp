@@ -38,8 +38,9 @@ struct SystemConfig {
   std::optional<live::remote::RemoteOptions> remote;
   std::size_t nodes = 3;
   live::NetworkKind network = live::NetworkKind::automatic;
-  std::string binary;                             // empty: the usual one
-  std::vector<std::string> upgrades;              // further versions of it
+  std::string binary;                 // empty: the usual one
+  std::vector<std::string> upgrades;  // further versions of it
+  bool promises_rollback = false;
   std::vector<std::string> server_flags = {};     // the user's own
   std::optional<std::uint64_t> log_entries = {};  // between two snapshots of etcd, and kept after one
   std::optional<std::uint64_t> gomaxprocs = {};

@@ -49,6 +49,7 @@ Drawing drawing_of(const RunConfig& config) {
   drawing.versions = 1 + config.system.upgrades.size();
   if (const auto& description = config.system.description) {
     drawing.versions = std::max<std::size_t>(description->node.versions.size(), 1);
+    drawing.rolls_back = config.system.promises_rollback;
     drawing.has_leader = !description->node.is_leaderless;
     drawing.files = description->node.files;
     drawing.only_files = !description->node.files.empty();

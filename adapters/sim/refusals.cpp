@@ -50,6 +50,10 @@ struct Refusal {
     if (fault.parameters.get("hold").is_null()) return hits_somebody();
     return Error::bad_input("fault 'crash_point' with 'hold' is not available in the simulator", "remove 'hold'");
   }
+  Result<void> operator()(const action::SlowDisk& slow) const {
+    if (slow.nth_change == 0) return hits_somebody();
+    return Error::bad_input("fault 'slow_disk' with 'nth' is not available in the simulator", "remove 'nth'");
+  }
   Result<void> operator()(const action::Administer&) const {
     return Error::bad_input("fault 'action' is not available in the simulator", "run it live");
   }
@@ -64,6 +68,7 @@ struct Refusal {
       return Error::bad_input("a member change cannot be requested only once in the simulator", "remove 'once'");
     if (membership.non_voter)
       return Error::bad_input("a member cannot stay without a vote in the simulator", "remove 'non_voter'");
+    if (membership.promotes) return Error::bad_input("the simulator has no member without a vote", "remove 'promote'");
     if (membership.keeps_running)
       return Error::bad_input("a removed member cannot keep running in the simulator", "remove 'keeps_running'");
     if (engine.system.changes_members()) return membership.grows ? Result<void>() : hits_somebody();

@@ -5,6 +5,7 @@
 #include "history/base/glob.hpp"
 #include "nemesis/episodes/situations.hpp"
 #include "nemesis/fields.hpp"
+#include "nemesis/walks/vocabulary.hpp"
 
 namespace faultline::triage {
 namespace {
@@ -25,6 +26,12 @@ Schedule with_calls_renumbered(Schedule schedule, Renumber renumber) {
   };
   for (ComposedEpisode& episode : schedule.episodes) {
     if (episode.call > 0) change(episode.call);
+    for (std::string& text : episode.walk) {
+      suite::WalkStep step = suite::parse_step(text).value();
+      if (!step.kind->strikes_call()) continue;
+      step.number = static_cast<int>(std::min<std::int64_t>(renumber(step.number), suite::WalkStep::largest_number));
+      text = suite::spelling_of(step);
+    }
   }
   for (Decision& decision : schedule.decisions) {
     if (auto* event = std::get_if<EventTrigger>(&decision.when)) {

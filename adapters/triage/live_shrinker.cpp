@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "adapters/runner/schedule_file.hpp"
+#include "nemesis/episodes/situations.hpp"
 
 namespace faultline::triage {
 namespace {
@@ -40,7 +41,11 @@ bool LiveShrinker::is_past(double share_of_time) const {
 }
 
 // Once there is a result, the rest of the time is for its rate.
-bool LiveShrinker::is_search_over() const { return is_past(best_ == nullptr || is_exact() ? 1 : 0.6); }
+bool LiveShrinker::is_search_over() const {
+  if (best_ == nullptr || is_exact()) return is_past(1);
+  const Episodes& episodes = original_.episode.episodes;
+  return is_past(episodes.empty() || episodes.back().walk.empty() ? 0.6 : 0.8);
+}
 
 std::size_t LiveShrinker::attempts() const {
   const Recurrence& rate = best_->reproducer.rate;
@@ -225,16 +230,59 @@ std::optional<EpisodeTrial> LiveShrinker::play(const Episodes& episodes, std::si
   takes_simpler_ = true;
   try_each({&candidate}, 1);
   takes_simpler_ = false;
-  if (best_ == &candidate) return {{.has_recurred = true, .played = result_.injected.episodes}};
+  if (best_ == &candidate) {
+    EpisodeTrial trial{.has_recurred = true, .played = result_.injected.episodes};
+    for (std::size_t index = 0; index < episodes.back().walk.size(); ++index) {
+      if (candidate.reproducer.steps.contains(name_of_step(episodes.back(), index))) trial.taken.insert(index);
+    }
+    return trial;
+  }
   if (candidate.passed.empty() || candidate.reproducer.rate.recurred > 0) return std::nullopt;
   return {{.played = candidate.passed}};
 }
 
+// An episode that ends its run with another finding has not shown this one, and so counts as passed.
+void LiveShrinker::add_screened(EpisodeTrial& sum, const Trial& trial) const {
+  const auto read = read_history_file(trial.outcome.directory + "/history.jsonl", {.format = Format::jsonl});
+  if (!read || sum.has_recurred) return;
+  const Finding* same = find_same(trial.outcome.findings, original_.findings.front());
+  for (const composed::EpisodeRecord& record : composed::episode_records(read.value().history)) {
+    if (record.test_steps.empty() || (same != nullptr && record.test_steps.front().time > evident_at(*same))) break;
+    if (record.ended == no_time && trial.outcome.findings.empty()) break;
+    sum.played.push_back(record.episode);
+    sum.has_recurred = same != nullptr;
+  }
+}
+
+// It leaves the time in which the last suspect is played alone.
+std::optional<EpisodeTrial> LiveShrinker::screen(const Episodes& episodes) {
+  constexpr std::size_t most_on_a_cluster = 12;
+  constexpr double share_of_time = 0.65;
+  if (is_past(share_of_time)) return std::nullopt;
+  EpisodeTrial sum;
+  for (std::size_t cluster = 0; cluster < std::min(budget_.at_once, episodes.size()); ++cluster) {
+    Reproducer part = original_;
+    part.rounds = 1;
+    part.episode.episodes.clear();
+    for (std::size_t at = cluster; at < std::min(episodes.size(), most_on_a_cluster * budget_.at_once);
+         at += budget_.at_once)
+      part.episode.episodes.push_back(episodes[at]);
+    trials_.start(part, [&](const Trial& trial) {
+      count(trial);
+      add_screened(sum, trial);
+    });
+  }
+  trials_.finish([&] { return sum.has_recurred || is_past(share_of_time); });
+  return sum;
+}
+
 void LiveShrinker::search_episodes() {
   // The run that found it may have had only the rest of a hunt's budget.
-  original_.run.time_limit = std::max<Duration>(original_.run.time_limit, seconds(30));
+  const bool has_walks = !original_.episode.episodes.back().walk.empty();
+  original_.run.time_limit = std::max<Duration>(original_.run.time_limit, seconds(has_walks ? 120 : 30));
   const ShrunkEpisodes shrunk =
-      shrink_episodes(timeline_.cut(original_.episode).episodes, std::bind_front(&LiveShrinker::play, this));
+      shrink_episodes(timeline_.cut(original_.episode).episodes, std::bind_front(&LiveShrinker::play, this),
+                      std::bind_front(&LiveShrinker::screen, this));
   result_.is_minimal = shrunk.is_minimal;
   if (best_ == nullptr) return;
   best_->reproducer.dependence = shrunk.dependence;

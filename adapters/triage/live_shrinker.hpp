@@ -69,6 +69,8 @@ class LiveShrinker {
   void search_likely();
   void search_seed();
   std::optional<EpisodeTrial> play(const Episodes& episodes, std::size_t rounds);
+  std::optional<EpisodeTrial> screen(const Episodes& episodes);
+  void add_screened(EpisodeTrial& sum, const Trial& trial) const;
   void search_episodes();
   void minimise(bool simplifies);
   void measure(RateGoal goal);

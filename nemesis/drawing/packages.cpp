@@ -183,7 +183,8 @@ Fault draw_rolling(const Drawing& drawing, Rng& rng) {
 Fault draw_upgrade(const Drawing& drawing, Rng& rng) {
   const std::string_view target = rng.chance(0.5) ? "all" : "minority";
   const auto last = static_cast<std::int64_t>(std::max<std::size_t>(drawing.versions, 2));
-  return fault_with("upgrade", {{"target", target}, {"to", drawing.first ? last : rng.between(1, last)}});
+  return fault_with("upgrade",
+                    {{"target", target}, {"to", drawing.first || !drawing.rolls_back ? last : rng.between(1, last)}});
 }
 Fault draw_pause(const Drawing& drawing, Rng& rng) {
   return fault_with("pause", {{"target", Answers(target_questions, drawing, rng).target()}});

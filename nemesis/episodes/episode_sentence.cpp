@@ -6,6 +6,7 @@
 
 #include "history/base/phrases.hpp"
 #include "suite/catalogue.hpp"
+#include "walks/vocabulary.hpp"
 
 namespace faultline::composed {
 namespace {
@@ -64,7 +65,7 @@ std::string strike_phrase(const ComposedEpisode& episode) {
 
 std::string restart_phrase(const ComposedEpisode& episode) {
   using Restart = ComposedEpisode::Restart;
-  const bool is_of_all = episode.restart_on == ComposedEpisode::Restarted::all || !episode.test.empty();
+  const bool is_of_all = episode.restart_on == ComposedEpisode::Restarted::all || episode.is_scripted();
   if (is_of_all && episode.restart == Restart::kill) return "all nodes restart";
   if (is_of_all && episode.restart == Restart::power) return "all nodes lose power";
   return phrase_for<Restart::truncate>(episode.restart, "", "a node restarts", "a node loses power",
@@ -83,9 +84,20 @@ std::string joined_phrases(std::vector<std::string> phrases, std::string_view se
   return join(phrases, separator);
 }
 
+std::string walk_phrase(const ComposedEpisode& episode) {
+  std::vector<std::string> phrases;
+  for (const std::string& text : episode.walk) {
+    const auto step = suite::parse_step(text);
+    phrases.push_back(step ? suite::phrase_of(step.value()) : text);
+  }
+  phrases.push_back(restart_phrase(episode));
+  return (episode.test.empty() ? "" : "with " + test_phrase(episode) + ": ") + joined_phrases(phrases, ", then ");
+}
+
 }  // namespace
 
 std::string episode_sentence(const ComposedEpisode& episode) {
+  if (!episode.walk.empty()) return walk_phrase(episode);
   if (!episode.test.empty()) return joined_phrases({test_phrase(episode), restart_phrase(episode)}, ", then ");
   const bool commands_first = episode.command_at == ComposedEpisode::Timing::before;
   const bool wakes_cut_off = episode.wake == ComposedEpisode::Wake::cut_off;

@@ -24,12 +24,6 @@ Event situation_note(Situation situation, const std::string& victim) {
   return note_of("situation", Value::map({{"name", name_of(situation)}, {"node", victim}}));
 }
 
-Event strike_note(const StrikeRecord& strike) {
-  return note_of(
-      "strike",
-      Value::map({{"name", strike.situation}, {"calls", count_value(strike.calls)}, {"hit", strike.has_hit}}));
-}
-
 Event election_note(Duration took) {
   return note_of("election", Value::map({{"ms", took / std::chrono::milliseconds(1)}}));
 }
@@ -46,7 +40,8 @@ TestPhase EpisodeRecord::phase_at(Instant time) const {
 
 std::string EpisodeRecord::why_unreached() const {
   const TestResult result = test_result.value_or(TestResult{.detail = "the run ended first"});
-  if (episode.test.empty() || result.reach == TestResult::Reach::reached) return {};
+  if (!episode.is_scripted() || result.reach == TestResult::Reach::reached) return {};
+  if (!episode.walk.empty()) return "the walk did not get to its end: " + result.detail;
   return "the test " + episode.test + " was not reached: " + result.detail;
 }
 
@@ -69,6 +64,11 @@ std::vector<EpisodeRecord> episode_records(const History& history) {
       record.elections.emplace_back(std::chrono::milliseconds(as_count(fields.get("ms")) % INT32_MAX));
     if (f == "test-step") record.test_steps.push_back({history.time(note), as_string(fields.get("text"))});
     if (f == "test-phase") record.test_phases.emplace_back(history.time(note), test_phase_in(fields));
+    if (const std::size_t index = as_count(fields.get("number")) - 1;
+        f == "walk-step" && index < record.episode.walk.size()) {
+      record.walk_steps[index] = history.time(note);
+      if (fields.get("missed") == Value(true)) record.walk_steps.erase(index);
+    }
     if (f == "test-result") record.test_result = test_result_in(fields);
     if (f == "episode-end") record.ended = history.time(note);
   }

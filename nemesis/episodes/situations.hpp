@@ -2,7 +2,6 @@
 //
 //   episode      {"parts":"disruption=kill,…","election_time":"300ms"}   an episode begins
 //   situation    {"name":"return-by-log","node":"n2"}                    it was seen; the node is the victim
-//   strike       {"name":"return-by-log","calls":3,"hit":true}           how far a strike got in the file calls
 //   election     {"ms":280}                                              an undisturbed election took this long
 //   episode-end                                                          its audits have passed
 #pragma once
@@ -10,6 +9,7 @@
 #include <array>
 #include <faultline/composed_episode.hpp>
 #include <faultline/history.hpp>
+#include <map>
 #include <optional>
 
 #include "nemesis/stage/notes.hpp"
@@ -87,12 +87,6 @@ inline std::string name_of(Situation situation) {
 // The transition in which the episode means to strike.
 Situation struck_situation(const ComposedEpisode& episode);
 
-struct StrikeRecord {
-  std::string situation;
-  std::uint64_t calls = 0;  // up to the one that it hit, or all that the transition made
-  bool has_hit = false;
-};
-
 struct TestStep {
   Instant time;
   std::string text;
@@ -100,7 +94,6 @@ struct TestStep {
 
 Event episode_note(const ComposedEpisode& episode, Duration election_time);
 Event situation_note(Situation situation, const std::string& victim);
-Event strike_note(const StrikeRecord& strike);
 Event election_note(Duration took);
 Event episode_end_note();
 
@@ -114,6 +107,7 @@ struct EpisodeRecord {
   std::vector<TestStep> test_steps = {};
   std::optional<TestResult> test_result = {};                   // none if the run ended first
   std::vector<std::pair<Instant, TestPhase>> test_phases = {};  // Version 0.4.0 recorded none.
+  std::map<std::size_t, Instant> walk_steps = {};               // when each began that was not missed, by its index
 
   [[nodiscard]] TestPhase phase_at(Instant time) const;
   // "the test figure-8 was not reached: n1 did not win"; empty if it was, or if the episode is no test.

@@ -8,7 +8,7 @@
 #include <set>
 
 #include "history/base/phrases.hpp"
-#include "nemesis/suite/catalogue.hpp"
+#include "nemesis/walks/walk.hpp"
 #include "strict.hpp"
 
 namespace faultline {
@@ -23,26 +23,22 @@ bool loses_power(const Parts& e) {
          e.restart == Parts::Restart::power || e.sequel == Parts::Sequel::thin_quorum;
 }
 
-// A test of the Raft suite has a script instead of most parts.
+// A walk or a test of the Raft suite has its steps instead of most parts.
 template <class Fields, class Visit>
 void visit_parts_of_test(Fields& e, Visit visit) {
   visit("test", true, e.test, {});
-  visit("variant", true, e.variant, {});
+  visit("variant", !e.test.empty(), e.variant, {});
+  visit("walk", true, e.walk, {});
   visit("restart", true, e.restart, {"none", "kill", "power"});
   visit("compaction", true, e.compaction, {});
   visit("writes", true, e.writes, {});
   visit("seed", true, e.seed, {});
 }
 
-Result<suite::Needs> needs_of_test(const Parts& episode) {
-  const auto test = suite::find_test(episode.test);
-  return test ? suite::needs_of(*test.value(), episode.variant) : test.error();
-}
-
 // Calls `visit(name, has_effect, field, words)` for each part. Whether a part has an effect depends only on earlier ones.
 template <class Fields, class Visit>
 void visit_parts(Fields& e, Visit visit) {
-  if (!e.test.empty()) return visit_parts_of_test(e, visit);
+  if (e.is_scripted()) return visit_parts_of_test(e, visit);
   visit("preload", true, e.preload, {"none", "rollover"});
   visit(
       "condition", true, e.condition,
@@ -77,6 +73,7 @@ void visit_parts(Fields& e, Visit visit) {
 }
 
 std::string word_of(const std::string& name, Words) { return name.empty() ? "none" : name; }
+std::string word_of(const std::vector<std::string>& steps, Words) { return steps.empty() ? "none" : join(steps, "+"); }
 std::string word_of(std::uint64_t number, Words) { return std::to_string(number); }
 template <class Enum>
 std::string word_of(Enum choice, Words words) {
@@ -97,6 +94,8 @@ Result<Field> field_of(std::string_view part, const std::string& word, Words wor
     const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), number);
     if (error == std::errc() && end == word.data() + word.size() && number <= most) return number;
     return Error::bad_input(fmt::format("{} is not a whole number up to {}: {}", part, most, in_quotes(word)));
+  } else if constexpr (!std::is_same_v<Field, std::string>) {
+    return word == "none" ? Field() : split(word, '+');
   } else {
     return word == "none" ? std::string() : word;
   }
@@ -109,7 +108,7 @@ std::string group_of_action(const std::string& name) {
 }  // namespace
 
 std::vector<std::string_view> part_names() {
-  std::vector<std::string_view> names{"test", "variant"};
+  std::vector<std::string_view> names{"test", "variant", "walk"};
   const Parts any;
   visit_parts(any, [&](std::string_view name, bool, const auto&, Words) { names.push_back(name); });
   return names;
@@ -127,6 +126,7 @@ Recipe recipe_of(const ComposedEpisode& episode) {
 Result<ComposedEpisode> episode_of(const Recipe& recipe) {
   ComposedEpisode episode;
   if (recipe.contains("test")) episode.test = recipe.at("test");
+  if (recipe.contains("walk")) episode.walk = {recipe.at("walk")};
   std::optional<Error> error;
   visit_parts(episode, [&]<class Field>(const char* name, bool has_effect, Field& field, Words words) {
     if (!has_effect || !recipe.contains(name)) return;
@@ -135,7 +135,8 @@ Result<ComposedEpisode> episode_of(const Recipe& recipe) {
     if (!read && !error) error = read.error();
   });
   if (error) return *error;
-  if (const auto needs = episode.test.empty() ? suite::Needs() : needs_of_test(episode); !needs) return needs.error();
+  if (const auto needs = episode.is_scripted() ? suite::needs_of(episode) : suite::Needs(); !needs)
+    return needs.error();
   if (episode.command == Parts::Command::action) episode.action = recipe.at("command");
   if (episode.strike == Parts::Strike::error) episode.call = std::max<std::uint64_t>(episode.call, 1);
   if (episode.disruption == Parts::Disruption::absent && episode.strikes_at(Parts::Transition::comeback))
@@ -187,8 +188,8 @@ std::vector<std::string> groups_of(const ComposedEpisode& episode) {
   if (episode.changes_members()) groups.insert("membership");
   if (episode.command == Parts::Command::action) groups.insert(composed::group_of_action(episode.action));
   if (!episode.compaction.empty()) groups.insert(composed::group_of_action(episode.compaction));
-  if (!episode.test.empty()) {
-    if (auto needs = composed::needs_of_test(episode)) groups.merge(needs.value().groups);
+  if (episode.is_scripted()) {
+    if (auto needs = suite::needs_of(episode)) groups.merge(needs.value().groups);
   }
   groups.erase("");
   return {groups.begin(), groups.end()};

@@ -102,6 +102,7 @@ struct Membership {
   bool once = false;
   bool non_voter = false;  // the new member is not promoted, and stays after the fault has ended
   NodeName contact = {};   // with `once`: this node is asked instead, to remove the fault's node
+  bool promotes = false;   // the member without a vote gets one, whether or not it hears of that
 };
 struct Clock {
   enum class Change : std::uint8_t { jump, rate, strobe, freeze };
@@ -145,6 +146,7 @@ struct FullDisk {
 };
 struct SlowDisk {
   Duration latency{};
+  std::uint64_t nth_change = 0;  // not 0: only this call waits, counted as by CrashPoint::at_any_change
 };
 struct BitFlip {
   std::uint64_t bits = 1;

@@ -64,7 +64,10 @@ struct ComposedEpisode {
   Preload preload = {};
   // Not empty: the episode is this test of the Raft suite. Only its restart, compaction, writes and seed then have an effect.
   std::string test = {}, variant = {};
+  // Not empty: the episode is these steps, such as "isolate:leader". It has the parts of a test, and may play its script.
+  std::vector<std::string> walk = {};
 
+  [[nodiscard]] bool is_scripted() const { return !test.empty() || !walk.empty(); }
   // Whether the victim keeps running while it is away.
   [[nodiscard]] bool cuts_links() const {
     return disruption >= Disruption::partition && disruption <= Disruption::mute;

@@ -80,6 +80,7 @@ struct Drawing {
   bool only_files = false;                   // no disk fault is about other files than `files`
   std::vector<NamedAction> actions = {};     // that the package `actions` chooses from
   bool has_leader = true;
+  bool rolls_back = true;  // upgrades may choose an earlier version
 };
 
 // A drawn fault for a system without leaders: it hits any one node instead of the leader or a follower.

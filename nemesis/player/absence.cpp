@@ -10,8 +10,14 @@ void Player::prepare() {
   load_ = episode_.load;
   while (at_.keys.size() < key_count) at_.keys.push_back(clients_.fresh_key());
   if (episode_.command == Parts::Command::voter_leaves) change_voters();
-  if (episode_.command == Parts::Command::non_voter && !std::exchange(has_non_voter_, true))
-    inject(fault_on({}, "membership", {{"change", "grow"}, {"non_voter", true}}), Duration());
+  if (episode_.command == Parts::Command::non_voter && !has_non_voter_) {
+    suite::Scenario steps;
+    steps.add_learner();
+    take_steps(steps, [this](const suite::TestState& state) {
+      has_non_voter_ = true;
+      for (const Id change : state.member_changes) heal(change);
+    });
+  }
   expect_leader(options_.recovery_limit, [this](bool) {
     for (const Key key : {polled, deleted, overwritten}) clients_.send({Request::Kind::put, at_.keys[key]});
     clients_.send({Request::Kind::append, at_.keys[appended]});
@@ -98,7 +104,9 @@ void Player::change_voters() {
   if (options_.spares.empty() || has_non_voter_) return;
   const bool joins = at_.voter == 0;
   if (joins) {
-    at_.voter = inject(fault_on({}, "membership", {{"change", "grow"}}));
+    suite::Scenario steps;
+    steps.add_voter();
+    take_steps(steps, [this](const suite::TestState& state) { at_.voter = state.member_changes.front(); });
   } else {
     heal(at_.voter);
   }
@@ -261,34 +269,26 @@ void Player::miss_writes() {
                      then(&Player::end_condition);
                    // Many leaders keep the entries that a follower lacks until it has been silent for a while.
                    script_.await([this] { return now_ - at_.left_at >= election_time_ * 3 / 2; }, elections(2));
-                   script_.then([this] { force_snapshot(episode_.writes); });
+                   then(&Player::force_snapshot);
                  });
   script_.then(
       [this, leader, logged] { at_.missed_bytes = disk_of(leader).value_or(DiskActivity()).logged_bytes - logged; });
 }
 
-void Player::force_snapshot(std::uint64_t writes) {
-  constexpr Duration time_for_a_write = std::chrono::milliseconds(4);
-  if (!at_.left_position) at_.left_position = position_of(leader_);
-  send_writes(writes, {Request::Kind::put});
-  await_clients(elections(4) + time_for_a_write * static_cast<Duration::rep>(writes), [this, writes](bool are_written) {
-    if (!episode_.compaction.empty()) {
-      // Any of them may lead when the victim returns.
-      std::set<Nodes> asked;
-      for (const NodeName& node : reachable()) asked.insert(addressees(episode_.compaction, node));
-      for (const Nodes& nodes : asked) inject(fault_on(nodes, "action", {{"name", episode_.compaction}}), Duration());
-    }
+void Player::force_snapshot() {
+  at_.left_position = position_of(leader_);
+  // Any of them may lead when the victim returns.
+  std::set<NodeName> asked;
+  for (const NodeName& node : reachable())
+    std::ranges::copy(addressees(episode_.compaction, node), std::inserter(asked, asked.end()));
+  suite::Scenario steps;
+  steps.write_for_snapshot(suite::Node(leader_), suite::group_of({asked.begin(), asked.end()}));
+  take_steps(steps, [this](const suite::TestState&) {
     // The log then continues behind the snapshot.
-    script_.then([this] {
-      if (load_ != Parts::Load::silence)
-        clients_.send({Request::Kind::append, at_.keys[appended], {}, Request::Effort::once});
-    });
+    if (load_ != Parts::Load::silence)
+      clients_.send({Request::Kind::append, at_.keys[appended], {}, Request::Effort::once});
     await_clients(election_time_);
-    script_.await(catching_up(leader_), election_time_, [this, writes, are_written](bool) {
-      const NodeStatus* leader = status_of(leader_);
-      const bool keeps_entries = leader != nullptr && leader->snapshot && leader->snapshot < at_.left_position;
-      if (keeps_entries && are_written && 2 * writes <= most_writes_for_a_snapshot / 8) force_snapshot(2 * writes);
-    });
+    script_.await(catching_up(leader_), election_time_);
   });
 }
 

@@ -31,7 +31,7 @@ void Player::audit() {
   });
   then(&Player::compare_replicas);
   const auto audit_writes = [this] { require_service(Request::Kind::put, {clients_.fresh_key()}); };
-  if (episode_.test.empty()) {
+  if (!episode_.is_scripted()) {
     then(&Player::audit_keys);
     script_.then(audit_writes);
   } else {
@@ -41,7 +41,7 @@ void Player::audit() {
     then(&Player::audit_keys);
   }
   // A node may keep a member change that was never committed until the leader has written again.
-  const bool has_test_changed_members = !episode_.test.empty() && !stage_.state().member_changes.empty();
+  const bool has_test_changed_members = episode_.is_scripted() && !stage_.state().member_changes.empty();
   if (episode_.changes_members() || has_test_changed_members) then(&Player::compare_replicas);
   script_.then([this] { watch_.see_passed_audit(); });
 }
@@ -52,6 +52,10 @@ void Player::audit_keys() {
   for (int n = 0; n < 2 && !old_keys_.empty(); ++n) keys.push_back(rng.pick(old_keys_));
   std::set<std::uint64_t> seen;
   std::erase_if(keys, [&](std::uint64_t key) { return !seen.insert(key).second; });
+  // A walk writes many keys. Its nodes' digests are equal, so one answer stands for all.
+  constexpr std::size_t read_everywhere = 2;
+  for (; !episode_.walk.empty() && options_.compares_digests && keys.size() > read_everywhere; keys.pop_back())
+    clients_.send({Request::Kind::read, keys.back()});
   require_service(Request::Kind::read, keys);
 }
 
@@ -137,14 +141,14 @@ void Player::undo(Id& member_change) {
   if (member_change == 0) return;
   const Id id = std::exchange(member_change, 0);
   load_ = Parts::Load::trickle;
-  if (!episode_.test.empty()) is_polling_ = true;
+  if (episode_.is_scripted()) is_polling_ = true;
   watch_.begin_step({"episodes", "a member change to be undone", options_.recovery_limit});
   heal(id);
   script_.then([this, id] {
     if (at_.voter == 0) has_voter_ = false;
     at_.doubtful.clear();
     if (!nemesis_.report(id).get("refused").is_null()) {
-      if (!episode_.test.empty()) notes_.push_back(episode_end_note());  // Its audits have passed.
+      if (episode_.is_scripted()) notes_.push_back(episode_end_note());  // Its audits have passed.
       return stop(WaitResult::not_owed, "the system may refuse a member change");
     }
     expect_leader(elections(10));
@@ -153,7 +157,7 @@ void Player::undo(Id& member_change) {
 
 void Player::restart() {
   if (episode_.restart == Parts::Restart::absent) return;
-  if (!episode_.test.empty()) notes_.push_back(test_phase_note(TestPhase::restart));
+  if (episode_.is_scripted()) notes_.push_back(test_phase_note(TestPhase::restart));
   if (std::ranges::count(members(), at_.victim) == 0) at_.victim = leader_;
   const Nodes nodes = episode_.restart_on == Parts::Restarted::all ? members() : Nodes{at_.victim};
   load_ = episode_.load;
@@ -175,14 +179,13 @@ void Player::restart() {
   then(&Player::audit);
 }
 
-// Some damage shows only when its node leads. The action does not say who is to lead next, so it is repeated. If the victim
-// is away, that ends with the transfer that fails.
+// Some damage shows only when its node leads. If the victim is away, this ends with the transfer that fails.
 void Player::transfer_to_victim(std::size_t attempts) {
-  const auto has_moved = [this, from = leader_] { return !seen_leader().empty() && leader_ != from; };
-  const Id id = inject(fault_on(addressees("transfer", leader_), "action", {{"name", "transfer"}}), Duration());
-  script_.await(has_moved, elections(2), [this, id, attempts](bool has_new_leader) {
-    if (!away_.empty() && nemesis_.has_succeeded(id)) see(Situation::transfer_with_absentee);
-    if (has_new_leader && leader_ != at_.victim && attempts > 1) transfer_to_victim(attempts - 1);
+  suite::Scenario steps;
+  steps.transfer_until(suite::Node(at_.victim), suite::Node(leader_), suite::group_of(reachable()),
+                       static_cast<int>(attempts));
+  take_steps(steps, [this](const suite::TestState& state) {
+    if (!away_.empty() && nemesis_.has_succeeded(state.transfer)) see(Situation::transfer_with_absentee);
   });
 }
 

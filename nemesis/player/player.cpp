@@ -69,7 +69,7 @@ std::vector<Event> Player::advance(Instant now) {
 
 std::optional<Duration> Player::workload_interval() const {
   // The workload's reads may be stale, which only the tests of reads are about.
-  if (!episode_.test.empty() && clients_.has_operations()) return std::nullopt;
+  if (episode_.is_scripted() && clients_.has_operations()) return std::nullopt;
   if (load_ == Parts::Load::steady || clients_.needs_workload() || (is_late() && !clients_.has_operations()))
     return Duration();
   return load_ == Parts::Load::silence ? std::nullopt : std::optional(election_time_ / 4);
@@ -90,7 +90,7 @@ void Player::begin_episode() {
   faults_ = EpisodeFaults(episode_, election_time_, options_.files);
   at_ = {};
   notes_.push_back(episode_note(episode_, election_time_));
-  if (!episode_.test.empty()) {
+  if (episode_.is_scripted()) {
     then(&Player::play_test);
     return then(&Player::end_episode);
   }
@@ -232,7 +232,7 @@ void Player::poll_clients() {
   for (const NodeName& node : options_.nodes) {
     const bool can_answer =
         !is_down(node) && (!away_.contains(node) || episode_.disruption != Parts::Disruption::pause);
-    if (can_answer && episode_.test.empty() && clients_.in_flight(node, Request::Kind::read) < most_reads_in_flight)
+    if (can_answer && !episode_.is_scripted() && clients_.in_flight(node, Request::Kind::read) < most_reads_in_flight)
       clients_.send({Request::Kind::read, at_.keys[polled], node, Request::Effort::if_free});
   }
   for (const NodeName& node : is_race ? members() : Nodes{leader_}) {

@@ -18,6 +18,7 @@
 #include "nemesis/episodes/episode_faults.hpp"
 #include "nemesis/episodes/situations.hpp"
 #include "nemesis/stage/stage.hpp"
+#include "nemesis/steps/scenario.hpp"
 #include "workloads/service/service_watch.hpp"
 
 namespace faultline::composed {
@@ -39,6 +40,8 @@ struct PlayerOptions {
   bool compares_digests = false, compares_members = false;  // when the replicas are compared
   bool changes_members_directly = false;  // by a request of Faultline's own, and not by a tool that has to start
   Duration calm_before_change{};          // Members must have been connected for so long.
+  std::size_t large_value_size = 0;       // of the one large write of a walk
+  std::size_t versions = 1;               // of the server
 };
 
 class Player {
@@ -157,7 +160,7 @@ class Player {
   void await_successor();
   void act_meanwhile();
   void miss_writes();
-  void force_snapshot(std::uint64_t writes);
+  void force_snapshot();
   void play_sequel();
 
   // --- comeback.cpp: the return, and strikes ---
@@ -174,7 +177,7 @@ class Player {
   void preload_batch(std::uint64_t batches_left, std::uint64_t rollovers);
   void corrupt_victim();
 
-  // --- scripted.cpp: the tests of the Raft suite ---
+  // --- scripted.cpp: tests, walks, and the steps that episodes share with them ---
   void play_test();
   void skip_test(std::string reason);
   void level_cluster();
@@ -182,6 +185,8 @@ class Player {
   void calibrate(void (*measure)(suite::Stage&));
   [[nodiscard]] suite::Setting test_setting() const;
   void use_stage(const std::function<void()>& add_steps);
+  // An episode takes these steps without the gate. `next` follows, also if they were missed.
+  void take_steps(const suite::Scenario& steps, const std::function<void(const suite::TestState&)>& next);
   void play_script();
   void undo_changes_of_test();
 

@@ -1,8 +1,9 @@
-// The episodes that are tests of the Raft suite: a level cluster, the test's script, and then the usual audits.
+// The episodes that are walks or tests of the Raft suite: a level cluster, their steps, and then the usual audits.
 #include <algorithm>
 
 #include "nemesis/stage/calibration.hpp"
-#include "nemesis/steps/scenario.hpp"
+#include "nemesis/suite/catalogue.hpp"
+#include "nemesis/walks/walk.hpp"
 #include "player.hpp"
 
 namespace faultline::composed {
@@ -21,7 +22,8 @@ void Player::play_test() {
     const NodeStatus* leader = status_of(leader_);
     if (!clients_.has_operations()) return skip_test("the workload has no reads and writes of keys");
     if (!sees_roles_ || (leader != nullptr && !leader->term)) return skip_test(std::string(suite::lack_of_roles));
-    const suite::Needs needs = suite::needs_of(*suite::find_test(episode_.test).value(), episode_.variant).value();
+    if (options_.nodes.size() == 1) return play_script();
+    const suite::Needs needs = suite::needs_of(episode_).value();
     const suite::Calibration& known = stage_.calibration();
     if (known.request_size == 0) calibrate(suite::measure_heartbeats);
     if (needs.basics.contains(suite::Basic::reconnection)) {
@@ -93,9 +95,11 @@ suite::Setting Player::test_setting() const {
           .do_followers_write = watch_.does_every_node_serve(service::Need::writes),
           .sees_digests = options_.compares_digests,
           .sees_members = options_.compares_members,
-          .takes_snapshots_often = options_.takes_snapshots_often,
+          .takes_snapshots_often = options_.takes_snapshots_often && episode_.is_scripted(),
           .changes_members_directly = options_.changes_members_directly,
-          .calm_before_change = options_.calm_before_change};
+          .calm_before_change = options_.calm_before_change,
+          .large_value_size = options_.large_value_size,
+          .versions = options_.versions};
 }
 
 void Player::use_stage(const std::function<void()>& add_steps) {
@@ -103,6 +107,7 @@ void Player::use_stage(const std::function<void()>& add_steps) {
   add_steps();
   const auto has_ended = [this] {
     away_ = stage_.state().partitioned;
+    has_voter_ = stage_.state().has_voter;
     return stage_.advance(now_);
   };
   script_.await(has_ended, Duration::max(), [this](bool) {
@@ -112,12 +117,24 @@ void Player::use_stage(const std::function<void()>& add_steps) {
   script_.await([this] { return nemesis_.is_idle(); }, Duration::max());
 }
 
+void Player::take_steps(const suite::Scenario& steps, const std::function<void(const suite::TestState&)>& next) {
+  script_.then([this, steps] {
+    stage_.begin(test_setting());
+    steps.add_steps_to(stage_);
+  });
+  script_.await([this] { return stage_.advance(now_); }, Duration::max(),
+                [this, next](bool) {
+                  clients_.give_up();
+                  next(stage_.state());
+                });
+}
+
 void Player::play_script() {
   constexpr int elections_for_a_failover = 20;
-  watch_.assume_failover_limit(std::max<Duration>(elections(elections_for_a_failover), std::chrono::seconds(10)));
-  suite::Scenario scenario(episode_.variant);
-  suite::find_test(episode_.test).value()->script(scenario);
+  watch_.assume_raft(std::max<Duration>(elections(elections_for_a_failover), std::chrono::seconds(10)));
   use_stage([&] {
+    if (!episode_.walk.empty()) return suite::play_walk(episode_, stage_);
+    const suite::Scenario scenario = suite::script_of(episode_);
     if (sees_positions_ || !scenario.needs().commit_index) return scenario.play(stage_);
     stage_.tell("No commit index can be seen.");
     stage_.then([this] { stage_.rule_out("[node] status has neither `commit` nor `applied`"); });
@@ -128,7 +145,7 @@ void Player::play_script() {
     at_.keys.insert(at_.keys.end(), state.keys.begin(), state.keys.end());
     at_.doubtful = state.doubtful;
     has_voter_ = state.has_voter;
-    has_non_voter_ = has_non_voter_ || state.has_learner;
+    has_non_voter_ = state.has_learner && state.doubtful.empty();  // It makes way for a founder that returns.
     audit();
     // A node that may have been removed is not restarted. The others are, with the members that the test has left.
     if (state.doubtful.empty()) then(&Player::restart);
@@ -138,10 +155,15 @@ void Player::play_script() {
 
 // The spare node leaves last, which keeps the majority large. If it leads, a founder that returns may not find it.
 void Player::undo_changes_of_test() {
+  for (const Id upgrade : stage_.state().upgrades) script_.then([this, upgrade] { heal(upgrade); });
+  // Large values would slow every later snapshot down.
+  for (const std::uint64_t key : stage_.state().large_keys) clients_.send({Request::Kind::put, key});
+  if (!clients_.is_done()) require_answers("the write that replaces a large value");
   std::vector<Id> changes = stage_.state().member_changes;
   if (std::ranges::count(options_.spares, leader_) == 0) std::ranges::reverse(changes);
+  std::ranges::stable_partition(changes, [this](Id change) { return change == stage_.state().learner; });
   for (const Id change : changes) script_.then([this, id = change]() mutable { undo(id); });
-  if (changes.empty()) return;
+  if (changes.empty() && stage_.state().large_keys.empty()) return;
   // The final reads of the run may follow.
   script_.then([this] {
     is_polling_ = false;

@@ -219,6 +219,7 @@ void EpisodeClients::complete(const Event& completion) {
     --unanswered_backlog_;
   }
   if (request.kind != ClientRequest::Kind::read && completion.type != EventType::fail) ++ended_writes_;
+  if (is_ok && request.kind != ClientRequest::Kind::read && request.value_size == 0) last_written_key_ = request.key;
   if (is_ok && request.kind == ClientRequest::Kind::read) ignoring_reads_.erase(flight.mapped().node);
   if (!is_ok && request.effort == ClientRequest::Effort::until_ok && completion.error().is_string())
     last_error_ = clip(completion.error().as_text(), 200);

@@ -85,6 +85,8 @@ class EpisodeClients {
   // Whether the node has left an awaited read without any answer, and has served none since.
   [[nodiscard]] bool ignores_reads(const NodeName& node) const { return ignoring_reads_.contains(node); }
   [[nodiscard]] std::uint64_t acknowledged_writes() const { return acknowledged_writes_; }
+  // The key of the last small write that was acknowledged.
+  [[nodiscard]] std::uint64_t last_written_key() const { return last_written_key_; }
   // The writes of its own that have ended and may have taken effect.
   [[nodiscard]] std::uint64_t ended_writes() const { return ended_writes_; }
   // How many requests of the backlogs so far were sent, and neither acknowledged nor refused.
@@ -111,7 +113,7 @@ class EpisodeClients {
   std::set<NodeName> ignoring_reads_;
   std::string last_error_;
   std::size_t awaited_ = 0;
-  std::uint64_t keys_ = 0, acknowledged_writes_ = 0, ended_writes_ = 0;
+  std::uint64_t keys_ = 0, acknowledged_writes_ = 0, ended_writes_ = 0, last_written_key_ = 0;
   std::int64_t last_value_ = 0, unanswered_backlog_ = 0;
 };
 

@@ -37,6 +37,8 @@ enum class Fact : std::uint8_t {
   change_arrived,
   transfer_failed,
   transfer_arrived,
+  each_call_struck,
+  upgraded,
 };
 
 inline std::string_view text_of(Fact fact) {
@@ -68,8 +70,10 @@ inline std::string_view text_of(Fact fact) {
       "the leader got the member change while it led",
       "the leader stayed in office after a transfer",
       "the leader got the request for a transfer while it led",
+      "a node crashed at each of its file calls in turn",
+      "a node started with another version",
   });
-  static_assert(texts.size() == static_cast<std::size_t>(Fact::transfer_arrived) + 1);
+  static_assert(texts.size() == static_cast<std::size_t>(Fact::upgraded) + 1);
   return texts.at(static_cast<std::size_t>(fact));
 }
 

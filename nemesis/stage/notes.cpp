@@ -29,6 +29,16 @@ Event note_of(const char* f, Value fields) {
   return {.type = EventType::info, .process = nemesis_process, .f = f, .value = std::move(fields)};
 }
 
+Event strike_note(const StrikeRecord& strike) {
+  return note_of("strike", Value::map({{"name", strike.situation},
+                                       {"calls", stored_fields::count_value(strike.calls)},
+                                       {"hit", strike.has_hit}}));
+}
+
+Event walk_step_note(std::size_t number, bool was_missed) {
+  return note_of("walk-step", Value::map({{"number", stored_fields::count_value(number)}, {"missed", was_missed}}));
+}
+
 Event test_step_note(const std::string& text) { return note_of("test-step", Value::map({{"text", text}})); }
 
 Event test_phase_note(TestPhase phase) {

@@ -3,11 +3,19 @@
 //   test-step    {"text":"n2 wins term 3 with n3."}                      a test of the Raft suite has taken a step
 //   test-phase   {"name":"decisive"}                                     it has entered a TestPhase
 //   test-result  {"reach":"missed","detail":"n1 did not win"}            its script has ended
+//   walk-step    {"number":3,"missed":false}                             a step of a walk begins, or was missed
+//   strike       {"name":"return-by-log","calls":3,"hit":true}           how far a strike got in the file calls
 #pragma once
 
 #include <faultline/event.hpp>
 
 namespace faultline::composed {
+
+struct StrikeRecord {
+  std::string situation;    // empty in a script
+  std::uint64_t calls = 0;  // up to the one that it hit, or all that the transition made
+  bool has_hit = false;
+};
 
 // How far the script of a test has got. The test has passed if it was `reached` and its run has no finding.
 struct TestResult {
@@ -23,6 +31,8 @@ enum class TestPhase : std::uint8_t {
 };
 
 Event note_of(const char* f, Value fields);
+Event strike_note(const StrikeRecord& strike);
+Event walk_step_note(std::size_t number, bool was_missed);
 Event test_step_note(const std::string& text);
 Event test_phase_note(TestPhase phase);
 Event test_result_note(const TestResult& result);

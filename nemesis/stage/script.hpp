@@ -25,6 +25,17 @@ class Script {
   void then(std::function<void()> step) {
     await([] { return true; }, {}, [step = std::move(step)](bool) { step(); });
   }
+  // Takes the step with all that it adds, and then calls `next`, with false if give_up_attempt() has cut that short.
+  void attempt(std::function<void()> step, Outcome next) {
+    then(std::move(step));
+    added_.push_back({.holds = [] { return true; }, .next = std::move(next), .ends_attempt = true});
+  }
+  // REQUIRES: an attempt is under way, and has no other within it.
+  void give_up_attempt() {
+    added_.clear();
+    while (!waits_.front().ends_attempt) waits_.pop_front();
+    waits_.front().holds = [] { return false; };
+  }
   void abandon() {
     added_.clear();
     waits_.clear();
@@ -53,6 +64,7 @@ class Script {
     Duration limit{};
     Outcome next;
     Instant began = no_time;
+    bool ends_attempt = false;
   };
 
   std::deque<Wait> waits_;

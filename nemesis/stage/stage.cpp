@@ -37,6 +37,10 @@ std::string several(int count, std::string_view noun) {
 void Stage::begin(Setting setting) {
   setting_ = std::move(setting);
   state_ = {};
+  is_attempting_ = false;
+  to_ask_.clear();
+  if (!setting_.episode.is_scripted()) return;
+  state_.has_learner = !setting_.spare.empty() && !setting_.is_spare_free;
   state_.keys.push_back(setting_.overwritten_key);
   filter_.finish();  // These came while the gate was opening, and have passed.
   filter_.set_election_time(setting_.election_time);
@@ -56,6 +60,10 @@ bool Stage::advance(Instant now) {
   filter_.advance(now, is_known);
   script_.advance(now);
   filter_.advance(now, is_known);
+  if (now >= next_background_) {
+    next_background_ = now + elections(0.15);
+    for (const auto& send : state_.background) send();
+  }
   return script_.is_done();
 }
 
@@ -82,6 +90,13 @@ Duration Stage::elections(double count) const {
   return std::chrono::duration_cast<Duration>(count * setting_.election_time);
 }
 
+Duration Stage::patience(double count) const {
+  if (!is_attempting_) return elections(count) + std::chrono::seconds(1);
+  // A node may have crashed, or may be waiting for its disk.
+  return state_.strikes.empty() ? elections(std::min(count, 8.0)) + std::chrono::milliseconds(300)
+                                : elections(std::min(count, 3.0));
+}
+
 void Stage::await(Condition holds, Duration limit, composed::Script::Outcome next) {
   script_.await(std::move(holds), limit, std::move(next));
 }
@@ -97,9 +112,31 @@ void Stage::conclude(composed::TestResult result) {
   script_.abandon();
 }
 
-void Stage::miss(std::string step) { conclude({Reach::missed, std::move(step)}); }
+void Stage::miss(std::string step) {
+  if (!is_attempting_) return conclude({Reach::missed, std::move(step)});
+  tell("A step is given up: " + step.substr(0, step.find('\n')) + ".");
+  clients().give_up();
+  filter_.set_rule({});
+  filter_.set_observer({});
+  script_.give_up_attempt();
+}
 
-void Stage::rule_out(std::string reason) { conclude({Reach::inapplicable, std::move(reason)}); }
+void Stage::rule_out(std::string reason) {
+  if (is_attempting_) return miss(std::move(reason));
+  conclude({Reach::inapplicable, std::move(reason)});
+}
+
+void Stage::attempt(const std::function<void()>& steps, const composed::Script::Outcome& next) {
+  script_.attempt(
+      [this, steps] {
+        is_attempting_ = true;
+        steps();
+      },
+      [this, next](bool was_taken) {
+        is_attempting_ = false;
+        next(was_taken);
+      });
+}
 
 void Stage::doubt(std::string reason) {
   if (state_.doubt.empty()) state_.doubt = std::move(reason);
@@ -129,24 +166,31 @@ void Stage::conclude_by_facts(bool is_control) {
 
 // Under the gate nothing is owed, because its rules may be what keeps the group from working.
 void Stage::miss_or_stall(const Nodes& group, const std::string& step) {
-  const bool is_majority = 2 * group.size() > setting_.nodes.size() && state_.member_changes.empty();
-  const bool has_absentee =
-      std::ranges::any_of(group, [this](const NodeName& node) { return state_.absences.contains(node); });
+  Nodes voting = voters();
+  const std::size_t all = voting.size();
+  std::erase_if(voting, [&](const NodeName& node) { return std::ranges::count(group, node) == 0; });
+  const auto is_impaired = [this](const NodeName& node) {
+    return state_.absences.contains(node) || state_.doubtful.contains(node);
+  };
+  const bool may_owe = state_.strikes.empty() && (is_attempting_ || state_.member_changes.empty());
   // The audit judges a whole cluster.
-  if (!is_majority || has_absentee || group.size() >= setting_.nodes.size()) return miss(step);
+  if (!may_owe || 2 * voting.size() <= all || voting.size() == all || std::ranges::any_of(group, is_impaired))
+    return miss(step);
   tell(step + ".");
-  demand_progress(group, [this, step](bool) { miss(step); });
+  demand_progress(voting, [this, step](bool) { miss(step); });
 }
 
 // The run's ServiceWatch knows what is owed under a partition, and makes the finding.
 void Stage::demand_progress(const Nodes& majority, const composed::Script::Outcome& next) {
   clients().give_up();
   clients().hang_up();
-  for (const NodeName& node : setting_.nodes) {
+  insist();
+  state_.background.clear();
+  for (const NodeName& node : voters()) {
     if (std::ranges::count(majority, node) == 0) state_.partitioned.insert(node);
   }
   const Nodes others(state_.partitioned.begin(), state_.partitioned.end());
-  inject({.kind = "partition", .nodes = {}, .grudge = isolate(setting_.nodes, others), .parameters = {}});
+  inject({.kind = "partition", .nodes = {}, .grudge = isolate(voters(), others), .parameters = {}});
   then([this] {
     filter_.lose_waiting();
     release_gate();
@@ -162,7 +206,17 @@ void Stage::demand_progress(const Nodes& majority, const composed::Script::Outco
   });
 }
 
-void Stage::tell(const std::string& sentence) { parts_.notes.push_back(composed::test_step_note(sentence)); }
+void Stage::tell(const std::string& sentence) {
+  if (setting_.episode.is_scripted()) note(composed::test_step_note(sentence));
+}
+
+Nodes Stage::voters() const {
+  Nodes all = setting_.nodes;
+  if (state_.has_voter) all.push_back(setting_.spare);
+  return all;
+}
+
+bool Stage::is_down(const NodeName& node) const { return parts_.views.contains(node) && !parts_.views.at(node).is_up; }
 
 void Stage::connect(const Nodes& group) {
   for (const NodeName& from : group) {
@@ -182,7 +236,7 @@ void Stage::connect_all() {
 }
 
 Nodes Stage::connected_to(const NodeName& node) const {
-  Nodes group = setting_.nodes;
+  Nodes group = voters();
   std::erase_if(group, [&](const NodeName& other) {
     const bool is_open = filter_.fate_of({node, other}) == Fate::pass && filter_.fate_of({other, node}) == Fate::pass;
     return other != node && (!is_open || state_.absences.contains(other));
@@ -298,7 +352,9 @@ void Stage::await_start(const NodeName& node) {
       if (!parts_.views.contains(node) || !parts_.views.at(node).is_up || !is_sampled(node, since)) return false;
       return !status(node).role.empty() || now_ - since >= elections(1);
     };
-    require(has_started, setting_.recovery_limit, node + " did not start");
+    await(has_started, setting_.recovery_limit, [this, node](bool is_up) {
+      if (!is_up) conclude({Reach::missed, node + " did not start"});
+    });
   });
 }
 

@@ -1,4 +1,4 @@
-// Stage: what the steps of a test act on. The Player owns one, and lends it its nemesis, its clients and its views.
+// Stage: what all steps act on. The Player owns one, and lends it its nemesis, its clients and its views.
 //
 // A step does what can be done at once, and adds its waits here. A wait that ends in vain misses the test, and the
 // remaining steps are dropped. A test is reached only if it ends with its decisive facts seen. The stage finds nothing
@@ -28,7 +28,7 @@ struct PlayerParts {
   const service::ServiceWatch& watch;
 };
 
-// One play of a test.
+// One play of a test or a walk. An episode uses it without the gate, for single steps.
 struct Setting {
   ComposedEpisode episode;
   Nodes nodes;  // the leader first
@@ -42,15 +42,22 @@ struct Setting {
   bool takes_snapshots_often = false;  // see PlayerOptions for these three
   bool changes_members_directly = false;
   Duration calm_before_change{};
+  std::size_t large_value_size = 0, versions = 1;  // see PlayerOptions
 };
 
 // What the steps of one test tell each other, and the audits after them.
 struct TestState {
   using Id = composed::NemesisCalls::Id;
   Id gate = 0;
-  std::vector<Id> faults;                              // they end with the test
-  std::vector<Id> member_changes;                      // they are undone after the audit
-  std::map<NodeName, Id> absences;                     // the kill or pause of a node
+  std::vector<Id> faults;           // they end with the test
+  std::vector<Id> member_changes;   // they are undone after the audit
+  std::map<NodeName, Id> absences;  // the kill or pause of a node
+  std::map<NodeName, Id> strikes;   // the fault that waits for a file call of a node
+  std::uint64_t swept_call = 0;     // the number of the call that a sweep strikes
+  Id learner = 0;                   // the change that has added it
+  std::vector<Id> upgrades;         // they end after the audit, which finishes the upgrade
+  std::vector<std::uint64_t> large_keys;
+  std::vector<std::function<void()>> background;       // the clients that keep working during other steps
   std::set<NodeName> doubtful;                         // their removal was requested
   std::set<NodeName> partitioned;                      // clients avoid them
   bool has_voter = false, has_learner = false;         // the spare node
@@ -76,6 +83,7 @@ struct Calibration {
   std::string bypass;                      // Not empty: how it shows that the nodes talk past the gate.
   std::optional<Duration> transfer_delay;  // from the request to the new term
   std::string transfer_failure;
+  bool was_upgraded = false;  // Some node no longer runs the first version.
 };
 
 class Stage {
@@ -103,8 +111,8 @@ class Stage {
   [[nodiscard]] const Setting& setting() const { return setting_; }
   [[nodiscard]] Instant now() const { return now_; }
   [[nodiscard]] Duration elections(double count) const;
-  // A limit of so many election times, and a little more for a busy machine.
-  [[nodiscard]] Duration patience(double count) const { return elections(count) + std::chrono::seconds(1); }
+  // A limit of so many election times, and a little more for a busy machine. An attempt is given up sooner.
+  [[nodiscard]] Duration patience(double count) const;
 
   void then(std::function<void()> step) { script_.then(std::move(step)); }
   void sleep(Duration time) { script_.sleep(time); }
@@ -113,6 +121,11 @@ class Stage {
   void require(Condition holds, Duration limit, std::string otherwise);
   void miss(std::string step);
   void rule_out(std::string reason);
+  // Within these steps a miss ends only them, and `next` then gets false.
+  void attempt(const std::function<void()>& steps, const composed::Script::Outcome& next);
+  // From now on a miss ends the whole story again. Further steps could cure what has gone wrong, or add to it.
+  void insist() { is_attempting_ = false; }
+  void conclude(composed::TestResult result);
   // The test cannot be reached any more. It continues, since it may still show harm.
   void doubt(std::string reason);
   void begin_decisive_step(Fact fact);
@@ -125,7 +138,11 @@ class Stage {
   void demand_progress(const Nodes& majority, const composed::Script::Outcome& next);
   // Adds a sentence to the steps that a report shows.
   void tell(const std::string& sentence);
+  void note(Event event) { parts_.notes.push_back(std::move(event)); }
 
+  // The founders, and the spare node if it has joined with a vote.
+  [[nodiscard]] Nodes voters() const;
+  [[nodiscard]] bool is_down(const NodeName& node) const;
   // Opens the links within the group.
   void connect(const Nodes& group);
   void connect_only(const Nodes& group);
@@ -174,7 +191,6 @@ class Stage {
 
  private:
   bool is_sampled(const NodeName& node, Instant since);
-  void conclude(composed::TestResult result);
 
   PlayerParts parts_;
   Setting setting_;
@@ -183,7 +199,8 @@ class Stage {
   composed::Script script_;
   MessageFilter filter_;
   Instant now_ = {};
-  bool lacks_snapshots_ = false;
+  bool lacks_snapshots_ = false, is_attempting_ = false;
+  Instant next_background_ = {};
   std::int64_t last_led_term_ = 0;
   std::map<NodeName, Instant> asked_;
   Nodes to_ask_;

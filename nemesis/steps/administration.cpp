@@ -63,6 +63,38 @@ void request_change(Stage& stage, const NodeName& leader, const Fault& change) {
 
 Duration transfer_delay(Stage& stage) { return stage.calibration().transfer_delay.value_or(Duration()); }
 
+void repeat_transfer(Stage& stage, const NodeName& heir, const NodeName& leader, const Nodes& group, int attempts) {
+  stage.tell(leader + " is asked to hand its leadership over.");
+  const Stage::Id request = stage.start_action("transfer", leader);
+  if (stage.state().transfer == 0) stage.state().transfer = request;
+  stage.await_fault(request);
+  const auto has_moved = [=, &stage] { return !stage.leader_of(group).empty() && stage.leader_of(group) != leader; };
+  stage.await(has_moved, stage.elections(2), [=, &stage](bool has_new_leader) {
+    if (has_new_leader && stage.leader_of(group) != heir && attempts > 1)
+      repeat_transfer(stage, heir, stage.leader_of(group), group, attempts - 1);
+  });
+}
+
+// After a refusal nobody knows the members, so no further step is taken.
+void change_spare(Stage& stage, const char* parameter, bool votes, const char* verb) {
+  const NodeName& spare = stage.setting().spare;
+  std::vector<Value::Entry> parameters{{"change", "grow"}};
+  if (parameter != nullptr) parameters.emplace_back(parameter, true);
+  const Stage::Id request = stage.state().member_changes.emplace_back(
+      stage.nemesis().start(composed::fault_on({}, "membership", std::move(parameters))));
+  stage.insist();
+  stage.state().has_learner = false;
+  stage.await_fault(request);
+  stage.then([=, &stage] {
+    if (!stage.nemesis().has_succeeded(request)) return stage.miss(spare + " could not join");
+    stage.state().has_voter = votes;
+    stage.state().has_learner = !votes;
+    if (!votes) stage.state().learner = request;
+    stage.tell(fmt::format("{} {}.", spare, verb));
+    if (votes && !stage.setting().episode.test.empty()) stage.sleep(stage.setting().calm_before_change);
+  });
+}
+
 }  // namespace
 
 void Scenario::transfer(const Node& leader) {
@@ -73,6 +105,11 @@ void Scenario::transfer(const Node& leader) {
     stage.state().transfer_term = stage.term(*leader);
     stage.state().transfer = stage.start_action("transfer", *leader);
   });
+}
+
+void Scenario::transfer_until(const Node& heir, const Node& leader, const Group& group, int attempts) {
+  needs_.groups.insert("transfer");
+  add([=](Stage& stage) { repeat_transfer(stage, *heir, *leader, names_of(group), attempts); });
 }
 
 // The action is known to work on a leader. Many answer only when the transfer has ended.
@@ -163,18 +200,10 @@ Node Scenario::add_member(bool votes) {
   add([=](Stage& stage) {
     *member = stage.setting().spare;
     // A learner stays for the rest of the run.
-    if (!votes && !stage.setting().is_spare_free && !(*member).empty()) return;
+    if (!votes && stage.state().has_learner) return;
     if (!stage.setting().is_spare_free) return stage.miss("no spare node is left");
-    const Fault change = composed::fault_on({}, "membership", {{"change", "grow"}, {"non_voter", !votes}});
-    const Stage::Id request = stage.state().member_changes.emplace_back(stage.nemesis().start(change));
-    stage.await_fault(request);
-    stage.then([=, &stage] {
-      if (!stage.nemesis().has_succeeded(request)) return stage.miss(*member + " could not join");
-      stage.state().has_voter = votes;
-      stage.state().has_learner = !votes;
-      stage.tell(fmt::format("{} joins {} a vote.", *member, votes ? "with" : "without"));
-      if (votes) stage.sleep(stage.setting().calm_before_change);
-    });
+    if (votes) return change_spare(stage, nullptr, true, "joins with a vote");
+    change_spare(stage, "non_voter", false, "joins without a vote");
   });
   return member;
 }
@@ -184,6 +213,21 @@ Node Scenario::add_voter() { return add_member(true); }
 Node Scenario::add_learner() {
   needs_.learner = true;
   return add_member(false);
+}
+
+void Scenario::promote(const Node& leader) {
+  needs_.groups.insert("membership");
+  needs_.spare = needs_.learner = true;
+  add([=](Stage& stage) {
+    if (!stage.state().has_learner) return stage.miss("there is no member without a vote");
+    const bool reaches_learner = stage.filter().fate_of({*leader, stage.setting().spare}) == Fate::pass;
+    if (2 * (stage.connected_to(*leader).size() + (reaches_learner ? 1 : 0)) <= stage.voters().size() + 1)
+      return stage.miss(*leader + " would reach no majority after a promotion");
+    // The end of that change leaves a learner as it is, but would remove a voter.
+    stage.nemesis().stop(stage.state().learner);
+    stage.await_fault(stage.state().learner);
+    stage.then([&stage] { change_spare(stage, "promote", true, "is promoted to a voter"); });
+  });
 }
 
 }  // namespace faultline::suite

@@ -11,6 +11,7 @@ namespace {
 
 using Effort = composed::ClientRequest::Effort;
 
+constexpr const char* nothing_kept = "no message is delayed any more";
 constexpr const char* no_overtaking = "no entry overtakes a delayed message, as on a single connection";
 
 // A sender that waits for its kept message is made to send again.
@@ -104,6 +105,7 @@ void Scenario::watch_exchange(int nth, bool keeps, const Exchange& exchange) {
 void Scenario::keep_message(int nth, const Exchange& exchange) {
   watch_exchange(nth, true, exchange);
   add([nth](Stage& stage) {
+    if (stage.filter().kept().empty()) return stage.miss(nothing_kept);
     const Message kept = stage.filter().kept().back();
     stage.filter().set_rule({});
     const std::string what =
@@ -144,6 +146,7 @@ void Scenario::keep_next(const Group& senders, const Node& receiver) {
 void Scenario::overtake(const Node& leader, const Node& follower) {
   talk({leader, follower});
   add([=](Stage& stage) {
+    if (stage.filter().kept().empty()) return stage.miss(nothing_kept);
     const Message kept = stage.filter().kept().back();
     const auto was_overtaken = std::make_shared<bool>(kept.connection == 0);
     stage.filter().set_rule({[=](const Message& message) {
@@ -197,6 +200,26 @@ void Scenario::release_kept() {
     for (const NodeName& node : receivers) stage.let_react(node, stage.elections(0.1));
   });
   add([](Stage& stage) { stage.filter().end_delivery(); });
+}
+
+void Scenario::deliver_all() {
+  add([](Stage& stage) {
+    if (stage.filter().kept().empty()) return;
+    stage.filter().deliver();
+    stage.tell("What was delayed now arrives.");
+    stage.sleep(stage.elections(0.15));
+    stage.then([&stage] { stage.filter().end_delivery(); });
+  });
+}
+
+void Scenario::bypass_kept(const Group& group) {
+  add([=](Stage& stage) {
+    const Nodes names = names_of(group);
+    const auto is_within = [&](const Message& message) {
+      return std::ranges::count(names, message.from) > 0 && std::ranges::count(names, message.to) > 0;
+    };
+    if (std::ranges::any_of(stage.filter().kept(), is_within)) stage.filter().reset_senders_of_kept();
+  });
 }
 
 void Scenario::lose_kept() {

@@ -24,6 +24,14 @@ void await_quiet_link(Stage& stage, const NodeName& follower) {
               });
 }
 
+void set_links(Stage& stage, const Group& senders, const Group& receivers, Fate fate, const char* verb) {
+  for (const Node& from : senders) {
+    for (const Node& to : receivers) stage.filter().set_link({*from, *to}, fate);
+  }
+  stage.tell(
+      fmt::format("Messages from {} to {} are {}.", listed(names_of(senders)), listed(names_of(receivers)), verb));
+}
+
 }  // namespace
 
 void Scenario::silence() {
@@ -64,13 +72,34 @@ void Scenario::cut(const Node& a, const Node& b) {
   });
 }
 
-void Scenario::hold(const Group& senders, const Group& receivers) {
+void Scenario::isolate(const Node& node) {
   add([=](Stage& stage) {
-    for (const Node& from : senders) {
-      for (const Node& to : receivers) stage.filter().set_link({*from, *to}, Fate::wait);
+    Nodes others = stage.setting().nodes;
+    others.push_back(stage.setting().spare);
+    for (const NodeName& other : others) {
+      stage.filter().set_link({*node, other}, Fate::lose);
+      stage.filter().set_link({other, *node}, Fate::lose);
     }
-    stage.tell(fmt::format("Messages from {} to {} are held.", listed(names_of(senders)), listed(names_of(receivers))));
+    stage.tell(*node + " is cut off.");
   });
+}
+
+void Scenario::connect_spare(const Node& leader) {
+  add([=](Stage& stage) {
+    for (const NodeName& node : stage.connected_to(*leader)) stage.connect({node, stage.setting().spare});
+  });
+}
+
+void Scenario::lose(const Group& senders, const Group& receivers) {
+  add([=](Stage& stage) { set_links(stage, senders, receivers, Fate::lose, "lost"); });
+}
+
+void Scenario::delay(const Group& senders, const Group& receivers) {
+  add([=](Stage& stage) { set_links(stage, senders, receivers, Fate::keep, "delayed"); });
+}
+
+void Scenario::hold(const Group& senders, const Group& receivers) {
+  add([=](Stage& stage) { set_links(stage, senders, receivers, Fate::wait, "held"); });
 }
 
 void Scenario::resume_link(const Node& from, const Node& to) {
@@ -199,6 +228,28 @@ void Scenario::await_catch_up(const Node& follower, const Node& leader) {
       stage.see(Fact::caught_up);
       stage.tell(fmt::format("{} catches up to index {}.", *follower, goal));
     });
+  });
+}
+
+void Scenario::settle() {
+  talk_all();
+  add([](Stage& stage) {
+    Nodes nodes = stage.voters();
+    std::erase_if(nodes, [&](const NodeName& node) { return stage.state().doubtful.contains(node); });
+    stage.insist();
+    // A node that is being removed may still lead.
+    const auto is_level = [=, &stage, goal = std::optional<NodeStatus>(), since = stage.now()]() mutable {
+      for (const NodeName& node : nodes) stage.poll(node);
+      const NodeName leader =
+          stage.leader_of(stage.voters()).empty() ? stage.leader_of(nodes) : stage.leader_of(stage.voters());
+      if (leader.empty() || stage.now() - since < stage.elections(stage.sees_positions() ? 0.2 : 1)) return false;
+      if (!goal) goal = stage.status(leader);
+      return std::ranges::all_of(nodes, [&](const NodeName& node) {
+        const NodeStatus& own = stage.status(node);
+        return own.term >= goal->term && own.commit >= goal->commit && own.applied >= goal->applied;
+      });
+    };
+    stage.require(is_level, stage.patience(16), listed(nodes) + " did not come to one leader and one commit index");
   });
 }
 

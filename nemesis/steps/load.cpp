@@ -29,6 +29,34 @@ void send_burst(Stage& stage, const std::shared_ptr<composed::Receipt>& receipt,
   }
 }
 
+void read_at_each_node(Stage& stage) {
+  using Request = composed::ClientRequest;
+  constexpr std::size_t most_waiting = 24;
+  for (const NodeName& node : stage.voters()) {
+    if (!stage.is_down(node) && stage.clients().in_flight(node, Request::Kind::read) < most_waiting)
+      stage.clients().send({Request::Kind::read, stage.clients().last_written_key(), node, Request::Effort::if_free});
+  }
+}
+
+// Each write that stays indeterminate doubles the states that a check must keep for its key, so a new key follows them.
+std::function<void()> steady_writer(Stage& stage) {
+  using Request = composed::ClientRequest;
+  return [&stage, key = std::uint64_t{0}, receipt = std::shared_ptr<composed::Receipt>()]() mutable {
+    for (const NodeName& node : stage.voters()) {
+      if (!stage.status(node).leads() || stage.clients().in_flight(node, Request::Kind::put) > 1) continue;
+      if (!receipt || receipt->taken() - receipt->acknowledged > 2) {
+        key = stage.state().keys.emplace_back(stage.clients().fresh_key());
+        receipt = std::make_shared<composed::Receipt>();
+      }
+      stage.clients().send({.kind = Request::Kind::put,
+                            .key = key,
+                            .node = node,
+                            .effort = Request::Effort::if_free,
+                            .receipt = receipt});
+    }
+  };
+}
+
 }  // namespace
 
 // It ends with writes in flight, for the next step to strike.
@@ -70,6 +98,34 @@ void Scenario::race_reads(const Node& leader, const Group& readers) {
       if (reads->acknowledged > 0) stage.see(Fact::read_arrived);
     });
   });
+}
+
+void Scenario::read_everywhere() {
+  needs_.basics.insert(Basic::reads);
+  add([](Stage& stage) {
+    stage.tell("Each node is sent a read.");
+    read_at_each_node(stage);
+    stage.sleep(stage.elections(0.08));
+  });
+}
+
+void Scenario::keep_reading() {
+  needs_.basics.insert(Basic::reads);
+  add([](Stage& stage) {
+    stage.tell("From now on, clients keep reading at each node.");
+    stage.state().background.emplace_back([&stage] { read_at_each_node(stage); });
+  });
+}
+
+void Scenario::keep_writing() {
+  add([](Stage& stage) {
+    stage.tell("From now on, clients keep writing at each node that claims to lead.");
+    stage.state().background.push_back(steady_writer(stage));
+  });
+}
+
+void Scenario::stop_clients() {
+  add([](Stage& stage) { stage.state().background.clear(); });
 }
 
 }  // namespace faultline::suite

@@ -28,6 +28,9 @@ struct Needs {
   bool reads = false;                 // they are promised to be linearizable
   bool follower_reads = false;        // clients may send reads to a follower
   bool patient_clients = false;       // they wait through several elections
+  bool large_values = false;
+  bool rollback = false;  // The old version is promised to run on what the new one has stored.
+  int stories = 1;        // It takes about as long as so many ordinary tests.
   std::set<Basic> basics = {};
   std::vector<std::string_view> facts = {};  // The variant is reached only if these are seen.
 };

@@ -29,10 +29,12 @@ void note_loss_during_writes(Stage& stage, const NodeName& node, const composed:
 
 void Scenario::stop_node(const Node& node, const char* kind, const char* verb, const Value& parameters) {
   add([=](Stage& stage) {
+    if (stage.state().absences.contains(*node)) return stage.miss(*node + " was not running");
     stage.state().absences[*node] =
         stage.inject({.kind = kind, .nodes = {*node}, .grudge = {}, .parameters = parameters});
     stage.then([=, &stage] { stage.tell(fmt::format("{} {}.", *node, verb)); });
   });
+  if (kind != std::string_view("pause")) end_strike(node);
 }
 
 void Scenario::kill(const Node& node) {
@@ -55,6 +57,7 @@ void Scenario::cut_power(const Node& node) {
 void Scenario::cut_power_after_write(const Node& node) {
   cut_power(node);
   add([=](Stage& stage) {
+    if (!stage.state().absences.contains(*node)) return;
     const Value report = stage.nemesis().report(stage.state().absences.at(*node));
     if (!report.get("killed").get(*node).is_null()) stage.see(Fact::power_lost_after_write);
   });
@@ -65,6 +68,7 @@ void Scenario::cut_power_during_writes(const Node& node, const Node& leader, con
   needs_.groups.insert("slow-sync");
   needs_.basics.insert({Basic::restart, Basic::power_loss});
   add([=](Stage& stage) {
+    if (stage.state().absences.contains(*node)) return stage.miss(*node + " was not running");
     const Fault loss =
         composed::fault_on({*node}, "kill", {{"disk", disk}, {"hold", exact(rounded(stage.elections(0.5)))}});
     // The fault starts at once, and is awaited after the writes.
@@ -79,13 +83,20 @@ void Scenario::cut_power_during_writes(const Node& node, const Node& leader, con
       note_loss_during_writes(stage, *node, **writes);
     });
   });
+  end_strike(node);
 }
 
 void Scenario::start(const Node& node) {
   add([=](Stage& stage) {
+    if (!stage.state().absences.contains(*node)) return;
     const Stage::Id absence = stage.state().absences.extract(*node).mapped();
     stage.nemesis().stop(absence);
     stage.await_fault(absence);
+    // It may crash during its start.
+    if (stage.state().strikes.contains(*node)) {
+      stage.tell(*node + " is started.");
+      return stage.await([=, &stage] { return !stage.poll(*node).role.empty(); }, stage.elections(1));
+    }
     stage.await_start(*node);
     stage.then([=, &stage] {
       stage.see(Fact::restarted);
@@ -103,13 +114,16 @@ void Scenario::restart_all(bool cuts_power) {
   needs_.groups.insert(cuts_power ? "power" : "kill");
   needs_.basics.insert(Basic::restart);
   add([=](Stage& stage) {
-    Fault fault = composed::fault_on(stage.setting().nodes, "kill");
+    Nodes nodes = stage.voters();
+    // A node that may have been removed would not be started again.
+    std::erase_if(nodes, [&](const NodeName& node) { return stage.state().doubtful.contains(node); });
+    Fault fault = composed::fault_on(nodes, "kill");
     if (cuts_power) fault.parameters = Value::map({{"disk", "lose_unsynced"}});
     stage.tell(cuts_power ? "All nodes lose power, and start again." : "All nodes are killed, and start again.");
     const Stage::Id absence = stage.inject(fault);
     stage.then([=, &stage] { stage.nemesis().stop(absence); });
     stage.await_fault(absence);
-    for (const NodeName& node : stage.setting().nodes) stage.await_start(node);
+    for (const NodeName& node : nodes) stage.await_start(node);
     stage.then([&stage] { stage.see(Fact::restarted); });
   });
 }

@@ -85,6 +85,13 @@ void read_all_keys(Stage& stage, const NodeName& leader) {
   stage.require(is_done, stage.patience(8), leader + " did not serve its reads");
 }
 
+void require_write(Stage& stage, const Nodes& majority) {
+  stage.demand_progress(majority, [=, &stage](bool has_committed) {
+    if (!has_committed) return stage.miss(listed(majority) + " committed no write");
+    stage.see(Fact::majority_committed);
+  });
+}
+
 }  // namespace
 
 void Scenario::write(const Node& node, int count) {
@@ -131,6 +138,28 @@ void Scenario::hang_up() {
 
 void Scenario::try_write(const Node& node, int count) {
   add([=](Stage& stage) { send_unawaited(stage, *node, count, Request::Counts::acknowledgement); });
+}
+
+void Scenario::write_and_wait(const Node& node, int count) {
+  add([=](Stage& stage) { send_unawaited(stage, *node, count, Request::Counts::any_answer); });
+}
+
+void Scenario::write_large_value(const Node& node) {
+  needs_.large_values = true;
+  add([=](Stage& stage) {
+    const std::size_t size = stage.setting().large_value_size;
+    if (size == 0) return stage.rule_out("[client] has no largest-value");
+    stage.tell(fmt::format("{} is sent a value of {} bytes.", *node, size));
+    const auto receipt = std::make_shared<composed::Receipt>();
+    stage.clients().send({.kind = Request::Kind::put,
+                          .key = stage.state().keys.emplace_back(stage.clients().fresh_key()),
+                          .node = *node,
+                          .effort = Request::Effort::if_free,
+                          .value_size = static_cast<std::int64_t>(size),
+                          .receipt = receipt});
+    stage.state().large_keys.push_back(stage.state().keys.back());
+    stage.await([receipt] { return receipt->sent > receipt->waiting; }, stage.patience(2));
+  });
 }
 
 void Scenario::forward(const Node& follower) {
@@ -240,14 +269,34 @@ void Scenario::expose(const Node& node) {
   });
 }
 
+Node Scenario::lead_and_read(const Node& node) {
+  needs_.basics.insert(Basic::failover);
+  Node leader;
+  settle();
+  add([=](Stage& stage) {
+    Nodes voters = stage.voters();
+    const NodeName current = stage.leader_of(voters);
+    if (current == *node) return;
+    if (voters.size() > 2) std::erase(voters, current);
+    hold_election(stage, voters, *node);
+  });
+  add([=](Stage& stage) { commit_within(stage, stage.voters(), leader, 3); });
+  add([=](Stage& stage) {
+    if (*leader != *node) stage.doubt(*leader + " won instead of " + *node);
+    read_all_keys(stage, *leader);
+  });
+  return leader;
+}
+
+void Scenario::require_progress_of(const Group& majority) {
+  add([=](Stage& stage) { require_write(stage, names_of(majority)); });
+}
+
 void Scenario::require_progress_without(const Node& node) {
   add([=](Stage& stage) {
     Nodes majority = stage.setting().nodes;
     std::erase(majority, *node);
-    stage.demand_progress(majority, [=, &stage](bool has_committed) {
-      if (!has_committed) return stage.miss(listed(majority) + " committed no write");
-      stage.see(Fact::majority_committed);
-    });
+    require_write(stage, majority);
   });
 }
 

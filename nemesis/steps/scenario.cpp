@@ -17,6 +17,8 @@ Nodes names_of(const Group& group) {
   return names;
 }
 
+Group group_of(const Nodes& names) { return {names.begin(), names.end()}; }
+
 Scenario::Scenario(std::string_view variant)
     : words_(faultline::split(variant, '+')), unused_(words_.begin(), words_.end()) {
   unused_.erase("plain");
@@ -49,11 +51,14 @@ bool Scenario::decisive(Fact fact) {
   return !is_control_;
 }
 
-void Scenario::unless_seen(Fact fact, const std::function<void()>& steps) {
+std::vector<Scenario::Step> Scenario::take_steps_of(const std::function<void()>& steps) {
   std::vector<Step> earlier = std::exchange(steps_, {});
   steps();
-  const std::vector<Step> optional = std::exchange(steps_, std::move(earlier));
-  add([fact, optional](Stage& stage) {
+  return std::exchange(steps_, std::move(earlier));
+}
+
+void Scenario::unless_seen(Fact fact, const std::function<void()>& steps) {
+  add([fact, optional = take_steps_of(steps)](Stage& stage) {
     if (stage.state().facts.at(fact)) return;
     for (const Step& step : optional) stage.then([step, &stage] { step(stage); });
   });
@@ -88,15 +93,24 @@ void Scenario::wait(double elections) {
   add([elections](Stage& stage) { stage.sleep(stage.elections(elections)); });
 }
 
-void Scenario::play(Stage& stage) const {
+void Scenario::check_needs(Stage& stage) const {
   stage.then([&stage, needs = needs_, is_control = is_control_] {
     const Calibration& known = stage.calibration();
-    if (known.request_size == 0) return stage.miss(known.bypass);
+    if (known.request_size == 0 && stage.setting().nodes.size() > 1) return stage.miss(known.bypass);
     if (needs.commit_index && !stage.sees_positions()) return stage.rule_out("the status has no commit index");
     if (needs.working_transfer && !known.transfer_delay && !is_control) stage.miss(known.transfer_failure);
   });
   if (needs_.groups.contains("membership")) stage.sleep(stage.setting().calm_before_change);
-  for (const Step& step : steps_) stage.then([step, &stage] { step(stage); });
+}
+
+void Scenario::add_steps_to(Stage& stage, std::size_t first, std::size_t count) const {
+  for (std::size_t at = first; at < steps_.size() && at - first < count; ++at)
+    stage.then([step = steps_[at], &stage] { step(stage); });
+}
+
+void Scenario::play(Stage& stage) const {
+  check_needs(stage);
+  add_steps_to(stage);
   stage.then([&stage, is_control = is_control_] { stage.conclude_by_facts(is_control); });
 }
 

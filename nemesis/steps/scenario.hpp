@@ -1,4 +1,4 @@
-// Scenario: the language in which the tests of the Raft suite are written. docs/architecture.md shows how to add one.
+// Scenario: the steps of the Raft suite, of walks and of episodes. docs/architecture.md shows how to write a test.
 //
 // A script calls these functions in the order of its story. Each only records a step, so the needs of a variant are
 // known before any cluster runs. A Node is a part in that story, and gets its name when the step that returned it is
@@ -19,6 +19,8 @@ class Stage;
 
 class Node {
  public:
+  Node() = default;
+  explicit Node(const NodeName& name) { *name_ = name; }
   // Empty until its step has been played.
   NodeName& operator*() const { return *name_; }
 
@@ -28,10 +30,14 @@ class Node {
 using Group = std::vector<Node>;
 
 Nodes names_of(const Group& group);
+Group group_of(const Nodes& names);
+
+// What happens to a node at one of its file calls.
+enum class CallFault : std::uint8_t { hold, kill, power_loss, error };
 
 class Scenario {
  public:
-  explicit Scenario(std::string_view variant);
+  explicit Scenario(std::string_view variant = "plain");
 
   // --- the variant ---
   bool has(std::string_view word);
@@ -60,12 +66,18 @@ class Scenario {
   [[nodiscard]] const Group& all() const { return nodes_; }
   void wait(double elections);
 
-  // --- steps/links.cpp: who may talk, and until when ---
+  // --- links.cpp: who may talk, and until when ---
   void silence();
   void talk(const Group& group);
   void talk_all();
   void split(const Group& one_side, const Group& other_side);
-  // These three change single links, and leave the others as they are.
+  // These change single links, and leave the others as they are.
+  void isolate(const Node& node);
+  // The spare node can talk with those whom the leader reaches.
+  void connect_spare(const Node& leader);
+  void lose(const Group& senders, const Group& receivers);
+  // The messages are kept, also when the links change, until deliver_all().
+  void delay(const Group& senders, const Group& receivers);
   void cut(const Node& a, const Node& b);
   void hold(const Group& senders, const Group& receivers);
   void resume_link(const Node& from, const Node& to);
@@ -83,8 +95,10 @@ class Scenario {
   // Waits for a few round trips, or until the leader steps down.
   void let_replicate(const Node& leader, const Node& follower);
   void await_catch_up(const Node& follower, const Node& leader);
+  // All links work, until there is a leader and all have caught up. No write helps, and a miss ends even a walk.
+  void settle();
 
-  // --- steps/exchanges.cpp: single messages ---
+  // --- exchanges.cpp: single messages ---
   // An exchange between two nodes begins with the first message that is larger than a heartbeat, or with a
   // follower's request. `cause` sets it off.
   struct Exchange {
@@ -106,8 +120,12 @@ class Scenario {
   void lose_kept();
   // The kept messages arrive, if they still can.
   void release_kept();
+  // The same, and nothing depends on it.
+  void deliver_all();
+  // Those of the group whose messages are kept see their connections break, and so can talk on new ones.
+  void bypass_kept(const Group& group);
 
-  // --- steps/elections.cpp and steps/votes.cpp ---
+  // --- elections.cpp and votes.cpp ---
   // Only the group talks. Returns its new leader, whose first messages are held.
   Node elect(const Group& group);
   // The same, if the candidate wins.
@@ -143,7 +161,7 @@ class Scenario {
   // The links stay as they are, while these nodes try to elect a leader. If they do, it is sent a write.
   void let_campaign(const Group& minority);
 
-  // --- steps/requests.cpp: clients ---
+  // --- requests.cpp: clients ---
   // Waits until they are acknowledged.
   void write(const Node& node, int count = 1);
   // The leader takes them, and nothing waits for the answers. Only an acknowledgement counts, and only until hang_up().
@@ -158,7 +176,10 @@ class Scenario {
   void hang_up();
   // As offer(), for a node that may no longer lead.
   void try_write(const Node& node, int count = 1);
-  // The same for a follower. If it refuses, the variant does not apply.
+  // As try_write(), but every answer counts.
+  void write_and_wait(const Node& node, int count);
+  void write_large_value(const Node& node);
+  // As try_write(), for a follower. If it refuses, the variant does not apply.
   void forward(const Node& follower);
   // Makes a second copy of the last write visible.
   void overwrite(const Node& leader);
@@ -177,21 +198,36 @@ class Scenario {
   void replace_if_acknowledged(const Node& leader, const Group& others);
   // Without a digest, a node's state may show only while it leads. So it is elected and read, and then replaced.
   void expose(const Node& node);
+  // The node is elected unless it leads, commits a write with all others, and is read. It returns whoever has won.
+  Node lead_and_read(const Node& node);
   // Opens the gate for good, and cuts the node off by an ordinary partition. The others owe a write in time.
   void require_progress_without(const Node& node);
+  void require_progress_of(const Group& majority);
 
-  // --- steps/load.cpp: the clients of the basics ---
+  // --- load.cpp: the clients of the basics ---
   // Every node that claims to lead is sent several writes at a time. With `reads`, all nodes are read too.
   void load(double elections, bool reads = false);
   // Concurrent writes and reads of one key. Each reader is also asked as soon as the writes are acknowledged.
   void race_reads(const Node& leader, const Group& readers);
+  // Each node is sent a read of the last acknowledged write.
+  void read_everywhere();
+  // These clients work during the steps that follow, until stop_clients(). Whoever claims to lead gets the writes.
+  void keep_reading();
+  void keep_writing();
+  void stop_clients();
 
-  // --- steps/snapshots.cpp ---
+  // --- snapshots.cpp ---
   void compact(const Node& node);
-  // Writes until the leader and the third node have dropped the entries that the absent one lacks.
+  // The same, but it does not wait long for the answer.
+  void request_snapshot(const Node& node);
+  // Writes until the leader has dropped the entries that it has now. The nodes are asked for snapshots, if they can be.
+  void write_for_snapshot(const Node& leader, const Group& nodes);
+  // The node is asked for a snapshot. If it cannot be, the leader writes until one is due.
+  void provoke_snapshot(const Node& node, const Node& leader);
+  // As write_for_snapshot(), for those whom the leader reaches, so that the absent one will need a snapshot.
   void outgrow(const Node& leader, const Node& absent);
 
-  // --- steps/nodes.cpp: processes and disks ---
+  // --- nodes.cpp: processes and disks ---
   void kill(const Node& node);
   void pause(const Node& node);
   void cut_power(const Node& node);
@@ -199,7 +235,7 @@ class Scenario {
   void cut_power_after_write(const Node& node);
   // The node's syncs are held while the leader takes writes. Then it loses power; `disk` is as for the fault `kill`.
   void cut_power_during_writes(const Node& node, const Node& leader, const std::string& disk = "lose_unsynced");
-  // Ends any of these five.
+  // Ends any of these five, if the node has had one.
   void start(const Node& node);
   void restart(const Node& node);
   void restart_all(bool cuts_power);
@@ -210,9 +246,31 @@ class Scenario {
   // Each of their file calls takes so long, until the test ends.
   void slow_disks(const Group& group, double elections);
 
-  // --- steps/administration.cpp ---
+  // --- file_calls.cpp ---
+  // The fault waits for the node's n-th file call from now on, while the story goes on. 0 is the call of a sweep.
+  void strike_call(const Node& node, CallFault fault, int nth = 0);
+  // Waits until the node has crashed or caught up, but not for long.
+  void await_strike(const Node& node, const Node& leader);
+  // A held call continues, and a node that has crashed starts again.
+  void end_strike(const Node& node);
+  // This is a decisive step: it repeats the steps with call 1, 2 and so on, until their strike waits in vain.
+  void sweep_calls(const std::function<void()>& steps);
+
+  // --- upgrades.cpp ---
+  // It rules the test out on a cluster that has been upgraded before.
+  void require_first_version();
+  // These are decisive steps: the node is stopped, and starts as the second or the first version. In a control it
+  // starts as it was.
+  void upgrade(const Node& node);
+  void roll_back(const Node& node);
+  // If there are more than two versions, all nodes move through the others.
+  void upgrade_to_last_version();
+
+  // --- administration.cpp ---
   // Sends the request, and does not wait.
   void transfer(const Node& leader);
+  // The action does not say who is to lead next, so it is repeated until the heir leads or no other of the group does.
+  void transfer_until(const Node& heir, const Node& leader, const Group& group, int attempts);
   // Waits until that request has arrived.
   void await_transfer(const Node& leader);
   // Asks for a transfer, and keeps the leader's first message that is unlike its heartbeats. Returns its receiver.
@@ -228,10 +286,16 @@ class Scenario {
   // The spare node joins, and catches up.
   Node add_voter();
   Node add_learner();
+  // The learner gets its vote, and need not hear of it.
+  void promote(const Node& leader);
 
-  // --- for the player and the catalogue ---
-  // Adds the steps to the stage. REQUIRES: it has begun.
+  // --- for the player, the catalogue and walks ---
+  // Plays it as a test. REQUIRES: the stage has begun.
   void play(Stage& stage) const;
+  // These are the parts of that: the check of what it needs, and so many steps from the first one.
+  void check_needs(Stage& stage) const;
+  void add_steps_to(Stage& stage, std::size_t first = 0, std::size_t count = SIZE_MAX) const;
+  [[nodiscard]] std::size_t size() const { return steps_.size(); }
   [[nodiscard]] const Needs& needs() const { return needs_; }
   // The words of the variant that the script has not asked for.
   [[nodiscard]] const std::set<std::string>& unused_words() const { return unused_; }
@@ -244,6 +308,9 @@ class Scenario {
   void stop_node(const Node& node, const char* kind, const char* verb, const Value& parameters = {});
   void watch_exchange(int nth, bool keeps, const Exchange& exchange);
   Node add_member(bool votes);
+  void change_version(const Node& node, std::size_t version);
+  // Returns the steps that the function has added, instead of keeping them.
+  std::vector<Step> take_steps_of(const std::function<void()>& steps);
 
   std::vector<std::string> words_;
   std::set<std::string> unused_;

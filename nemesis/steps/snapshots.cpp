@@ -39,18 +39,21 @@ void expect_install(Stage& stage, const NodeName& leader, const NodeName& absent
   });
 }
 
-void write_for_snapshot(Stage& stage, const Nodes& nodes, const BeforeSnapshot& before, std::uint64_t written) {
-  constexpr std::uint64_t most_writes = 500;
-  constexpr Duration time_for_a_write = std::chrono::milliseconds(60);
+// An episode may meet any system, with its usual threshold and without a known leader.
+void write_until_dropped(Stage& stage, const NodeName& leader, const Nodes& nodes, const BeforeSnapshot& before,
+                         std::uint64_t written) {
   const Setting& setting = stage.setting();
-  const NodeName& leader = nodes.front();
+  const bool is_scripted = setting.episode.is_scripted();
+  const std::uint64_t most_writes = is_scripted ? 500 : 2500;
+  const Duration time_for_a_write = std::chrono::milliseconds(is_scripted ? 60 : 4);
   const std::uint64_t writes = std::max(written, setting.episode.writes * (setting.takes_snapshots_often ? 2 : 1));
   for (std::uint64_t n = 0; n < writes; ++n)
-    stage.clients().send(
-        {composed::ClientRequest::Kind::put, setting.filler_keys[n % setting.filler_keys.size()], leader});
-  stage.require([&stage] { return stage.clients().is_done(); },
-                stage.patience(4) + time_for_a_write * static_cast<Duration::rep>(writes),
-                leader + " did not commit the writes for a snapshot");
+    stage.clients().send({composed::ClientRequest::Kind::put, setting.filler_keys[n % setting.filler_keys.size()],
+                          is_scripted ? leader : NodeName()});
+  const auto is_done = [&stage] { return stage.clients().is_done(); };
+  stage.await([=, &stage] { return is_done() || (is_scripted && !stage.status(leader).leads()); },
+              stage.patience(4) + time_for_a_write * static_cast<Duration::rep>(writes));
+  stage.require(is_done, {}, leader + " did not commit the writes for a snapshot");
   const auto requests = std::make_shared<std::vector<Stage::Id>>();
   for (const NodeName& node : setting.episode.compaction.empty() ? Nodes() : nodes) {
     stage.then([=, &stage] {
@@ -64,9 +67,11 @@ void write_for_snapshot(Stage& stage, const Nodes& nodes, const BeforeSnapshot& 
   stage.look(leader);
   stage.await(is_taken, stage.elections(0.5), [=, &stage, total = written + writes](bool has_dropped) {
     if (has_dropped) return stage.tell(fmt::format("{} commits {} writes, and takes a snapshot.", leader, total));
-    const bool can_see_it = stage.status(leader).snapshot || stage.disk(leader);
-    if (can_see_it && total < most_writes) return write_for_snapshot(stage, nodes, before, total);
-    if (!requests->empty()) return stage.miss(leader + " dropped no entries for the action `snapshot`");
+    const bool can_see_it = stage.status(leader).snapshot || (is_scripted && stage.disk(leader));
+    if (can_see_it && total < most_writes) return write_until_dropped(stage, leader, nodes, before, total);
+    if (!is_scripted) return;
+    if (!requests->empty() && stage.setting().episode.walk.empty())
+      return stage.miss(leader + " dropped no entries for the action `snapshot`");
     stage.note_lack_of_snapshots();
     stage.rule_out(no_snapshot);
   });
@@ -89,19 +94,50 @@ void Scenario::compact(const Node& node) {
   });
 }
 
+void Scenario::request_snapshot(const Node& node) {
+  needs_.compaction = true;
+  add([=](Stage& stage) {
+    if (stage.setting().episode.compaction.empty()) return stage.rule_out("there is no action `snapshot`");
+    stage.tell(*node + " is asked to take a snapshot.");
+    const Stage::Id request = stage.start_action(stage.setting().episode.compaction, *node);
+    stage.await([=, &stage] { return stage.nemesis().is_settled(request); }, stage.patience(0.5));
+  });
+}
+
+void Scenario::write_for_snapshot(const Node& leader, const Group& nodes) {
+  needs_.snapshot = true;
+  add([=](Stage& stage) { stage.look(*leader); });
+  add([=](Stage& stage) {
+    if (stage.lacks_snapshots()) return stage.rule_out(no_snapshot);
+    write_until_dropped(stage, *leader, names_of(nodes), {stage.commit(*leader), snapshot_files(stage, *leader)}, 0);
+  });
+}
+
+void Scenario::provoke_snapshot(const Node& node, const Node& leader) {
+  add([=, by_writes = take_steps_of([&] { write_for_snapshot(leader, {}); })](Stage& stage) {
+    if (const std::string& action = stage.setting().episode.compaction; !action.empty()) {
+      stage.tell(*node + " is asked to take a snapshot.");
+      return stage.await_fault(stage.start_action(action, *node));
+    }
+    for (const Step& step : by_writes) stage.then([step, &stage] { step(stage); });
+  });
+}
+
 // A snapshot must also bring a deletion and a changed value.
 void Scenario::outgrow(const Node& leader, const Node& absent) {
   using Kind = composed::ClientRequest::Kind;
   needs_.snapshot = true;
   needs_.basics.insert(Basic::snapshots);
-  const Node third = other({leader, absent});
   add([=](Stage& stage) { stage.look(*leader); });
   add([=](Stage& stage) {
     if (stage.lacks_snapshots()) return stage.rule_out(no_snapshot);
     expect_install(stage, *leader, *absent);
     stage.clients().send({Kind::remove, stage.setting().deleted_key, *leader});
     stage.clients().send({Kind::put, stage.setting().overwritten_key, *leader});
-    write_for_snapshot(stage, {*leader, *third}, {stage.commit(*leader), snapshot_files(stage, *leader)}, 0);
+    Nodes nodes = stage.connected_to(*leader);
+    std::ranges::rotate(nodes, std::ranges::find(nodes, *leader));
+    std::erase(nodes, *absent);
+    write_until_dropped(stage, *leader, nodes, {stage.commit(*leader), snapshot_files(stage, *leader)}, 0);
   });
   add([](Stage& stage) { stage.see(Fact::snapshot_taken); });
 }

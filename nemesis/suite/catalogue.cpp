@@ -32,9 +32,9 @@ std::vector<const Test*> ordered_tests() {
 }  // namespace
 
 const std::vector<Topic>& topics() {
-  static const std::vector<Topic> all{basic_tests(),        election_tests(),   replication_tests(),
-                                      late_message_tests(), durability_tests(), client_tests(),
-                                      read_tests(),         membership_tests(), progress_tests()};
+  static const std::vector<Topic> all{basic_tests(),      election_tests(), replication_tests(), late_message_tests(),
+                                      durability_tests(), client_tests(),   read_tests(),        membership_tests(),
+                                      progress_tests(),   upgrade_tests()};
   return all;
 }
 

@@ -194,7 +194,7 @@ const FaultBand* Losses::fault_before(const WrongRead& wrong, Suspects suspects)
   const std::string writer = node_text(history_, wrong.acknowledged);
   const EventIndex sent = history_.invoked(wrong.acknowledged);
   const std::string leader_of_writer = roles_.leader(term_at(sent), bounded_time(history_, sent));
-  const FaultBand* best = nullptr;
+  const FaultBand *best = nullptr, *upgrade = nullptr;
   std::tuple<bool, bool, bool, bool> best_rank;
   for (const FaultBand& band : bands_) {
     if (band.from > history_.completed(wrong.read)) break;
@@ -202,6 +202,8 @@ const FaultBand* Losses::fault_before(const WrongRead& wrong, Suspects suspects)
     if (wrong.last_shown != none && band.to < wrong.last_shown) continue;  // the write has survived it
     const bool hit_source = std::ranges::find_first_of(sources, band.affected) != sources.end();
     const bool hit_writer = band.affected.contains(writer) || band.affected.contains(leader_of_writer);
+    // Another version may misread any stored write, however old it is.
+    if (band.kind == FaultKind::upgrade && hit_source && band.from > sent) upgrade = &band;
     if (suspects == Suspects::of_reader && !hit_source) continue;
     if (suspects == Suspects::of_writer && (!hit_writer || band.cuts_power)) continue;
     const bool crashed_since = band.may_lose_data() && band.applied > history_.invoked(wrong.acknowledged);
@@ -212,7 +214,7 @@ const FaultBand* Losses::fault_before(const WrongRead& wrong, Suspects suspects)
     best = &band;
     best_rank = rank;
   }
-  return best;
+  return upgrade != nullptr && (best == nullptr || !best->cuts_power) ? upgrade : best;
 }
 
 }  // namespace faultline::reports

@@ -1,1 +1,1 @@
-faultline_user_tests(subjects messages rows slow_systems witnesses)
+faultline_user_tests(subjects messages rows slow_systems upgrades walks witnesses)

@@ -44,6 +44,7 @@ WITNESSES = {
     'synced-compaction:plain': 'unsynced-snapshot',
     'synced-truncation:plain': 'kept-sync-index',
     'torn-write:plain': 'torn-tail',
+    'crash-point:install': 'log-before-snapshot',
     'failed-write:restart': 'ignored-write-error',
     'failed-write:bare-majority': 'ignored-write-error',
     'replaced-write:plain': 'wrong-waiter',
@@ -109,7 +110,8 @@ class Witnesses(Rows):
                 self.fail_own_test(system, variant, {'pre-vote': pre_vote})
 
     def test_every_test_has_one(self):
-        self.assertEqual({variant.split(':')[0] for variant in WITNESSES}, {test['name'] for test in self.listed()})
+        in_upgrades_test = {'upgrade', 'rollback'}
+        self.assertEqual({variant.split(':')[0] for variant in WITNESSES} | in_upgrades_test, {test['name'] for test in self.listed()})
 
     def test_the_correct_server_passes(self):
         tests = json.loads(self.sh(f'faultline suite {self.built("handraft")} --json --quiet'))['tests']

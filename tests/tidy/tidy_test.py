@@ -51,6 +51,11 @@ class Tidy(unittest.TestCase):
     def test_an_arrow_that_points_upwards_is_found(self):
         self.expect('history/x.cpp', '#include <faultline/checker.hpp>\n', 'history may not include checker')
 
+    def test_a_layer_includes_only_those_below_it(self):
+        for own, other, code in (('stage', 'player', 1), ('player', 'stage', 0)):
+            files = {f'nemesis/{own}/x.cpp': f'#include "nemesis/{other}/y.hpp"\n', f'nemesis/{other}/y.hpp': '// A header.\n#pragma once\n'}
+            self.assertEqual(findings(files)[0], code)
+
     def test_an_arrow_between_rooms_without_one_is_found(self):
         self.expect('adapters/raft/core/x.cpp', '#include <faultline/history.hpp>\n', 'may not include history')
 

@@ -37,6 +37,42 @@ TEST(EpisodeShrinker, LeavesExactlyThePartsThatTheBugNeeds) {
   }
 }
 
+using WalkSteps = std::vector<std::string>;
+
+// A system that fails once its cluster has seen these steps in order, within one walk or, if it remembers, in several.
+ShrunkEpisodes shrunk_walk(const WalkSteps& steps, const WalkSteps& cause, bool remembers) {
+  const ScreenEpisodes screen = [&](const Episodes& walks) {
+    EpisodeTrial trial;
+    for (std::size_t n = 0, seen = 0; n < walks.size() && !trial.has_recurred; ++n) {
+      if (!remembers) seen = 0;
+      for (const std::string& step : trial.played.emplace_back(walks[n]).walk) seen += seen < cause.size() && step == cause[seen] ? 1 : 0;
+      trial.has_recurred = seen == cause.size();
+    }
+    return trial;
+  };
+  return shrink_episodes({{.walk = steps}}, [&](const Episodes& walks, std::size_t) { return screen(walks); }, screen);
+}
+
+TEST(EpisodeShrinker, LeavesExactlyTheStepsOfAWalkThatTheBugNeeds) {
+  for (std::uint64_t seed = 0; seed < 50; ++seed) {
+    Rng rng(seed);
+    WalkSteps steps, cause;
+    for (std::int64_t left = rng.between(1, 20); left > 0; --left) {
+      steps.push_back("wait:" + std::to_string(rng.between(1, 6)));
+      if (rng.chance(0.2) || (left == 1 && cause.empty())) cause.push_back(steps.back());
+    }
+    const ShrunkEpisodes shrunk = shrunk_walk(steps, cause, /*remembers=*/false);
+    EXPECT_EQ(shrunk.episodes.at(0).walk, cause) << seed;
+    EXPECT_TRUE(shrunk.is_minimal);
+  }
+}
+
+TEST(EpisodeShrinker, TakesNoWalkThatFailedOnlyByWhatAnotherHadLeft) {
+  const WalkSteps cause{"silence", "heal"};
+  const WalkSteps left = shrunk_walk({"silence", "read", "drop", "heal"}, cause, /*remembers=*/true).episodes.at(0).walk;
+  for (const std::string& step : cause) EXPECT_EQ(std::ranges::count(left, step), 1);
+}
+
 TEST(EpisodeShrinker, FindsTheEpisodeBeforeThoseInWhichTheFindingShowed) {
   Episodes played(6, parse_episode("disruption=pause").value());
   played[1] = failing_episode(1).at(0);

@@ -8,7 +8,7 @@
 
 namespace faultline {
 
-inline constexpr std::size_t largest_value_size = 1 << 20;
+inline constexpr std::size_t largest_value_size = 8 << 20;
 // The field of an invocation that has another size than the others of its run.
 inline constexpr const char* value_size_field = "value_size";
 

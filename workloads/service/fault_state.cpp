@@ -53,6 +53,31 @@ NodeNames clean_side_of(const std::string& first, const NodeNames& running, cons
   return side;
 }
 
+// The voters that the member changes in force have added, and those that they may have removed.
+struct ChangedVoters {
+  NodeNames added, leaving;
+
+  // Returns false if it is not known what the change has done.
+  bool add(const Value& change) {
+    const Value &parameters = change.get("parameters"), &done = change.get("done");
+    const bool shrinks = parameters.get("change") == Value("shrink");
+    if (shrinks) {
+      std::ranges::copy(names_in(change.get("nodes")), std::back_inserter(leaving));
+    } else if (parameters.get("non_voter") != Value(true)) {
+      std::ranges::copy(names_in(done.get("added")), std::back_inserter(added));
+    }
+    return done.get("refused").is_null() && (shrinks || done.get("requested").is_null());
+  }
+
+  // Whether the nodes are a majority for each of them, whichever changes it has heard of.
+  [[nodiscard]] bool is_majority(const NodeNames& side, std::size_t founders) const {
+    const auto is_founder = [this](const std::string& node) { return std::ranges::count(added, node) == 0; };
+    return 2 * side.size() > founders + added.size() &&
+           2 * static_cast<std::size_t>(std::ranges::count_if(side, is_founder)) > founders &&
+           std::ranges::find_first_of(side, leaving) == side.end();
+  }
+};
+
 bool is_routine_action(const Value& name) {
   return std::ranges::count(std::array{Value("transfer"), Value("compact"), Value("defragment")}, name) > 0;
 }
@@ -136,7 +161,7 @@ void FaultState::see_aftermath(const Value& fault, FaultKind kind, Instant now) 
   }
   // A timer may have been set by the wrong clock, and a user's action may have taken a vote away.
   const bool is_users_action = kind == FaultKind::action && !is_routine_action(fault.get("parameters").get("name"));
-  may_lack_failover_ = may_lack_failover_ || kind == FaultKind::clock || is_users_action;
+  may_lack_failover_ = may_lack_failover_ || kind == FaultKind::clock || (is_users_action && !is_raft_);
 }
 
 void FaultState::grant_grace(const ActiveFault& fault, Instant now) {
@@ -183,18 +208,26 @@ void FaultState::see_passed_audit() {
   may_lack_failover_ = false;
 }
 
-void FaultState::assume_failover_limit(Duration limit) {
+void FaultState::assume_raft(Duration failover_limit) {
+  is_raft_ = true;
   if (limits_.failover && !is_failover_limit_assumed_) return;
-  limits_.failover = limit;
+  limits_.failover = failover_limit;
   is_failover_limit_assumed_ = true;
+}
+
+bool FaultState::is_completed_upgrade(const ActiveFault& fault) const {
+  return is_raft_ && fault.kind == FaultKind::upgrade && !fault.resolved.is_null() && !fault.is_stopping &&
+         !fault.has_failed;
 }
 
 NodeNames FaultState::untouched_majority() const {
   using enum FaultKind;
   std::set<std::string> stopped = down_;
   CutLinks cut;
+  ChangedVoters voters;
   for (const ActiveFault& fault : active_) {
     if (fault.resolved.is_null() || fault.is_stopping || fault.has_failed) return {};
+    if (is_completed_upgrade(fault) || (is_raft_ && fault.kind == membership && voters.add(fault.resolved))) continue;
     const NodeNames victims = names_in(fault.resolved.get("nodes"));
     const bool is_on_disk = is_among(fault.kind, {io_error, fsync_error, enospc, slow_disk, crash_point});
     const bool are_down =
@@ -208,12 +241,14 @@ NodeNames FaultState::untouched_majority() const {
     cut.merge(links);
   }
   NodeNames running = nodes_;
+  running.insert(running.end(), voters.added.begin(), voters.added.end());
   std::erase_if(running, [&](const std::string& node) { return stopped.contains(node); });
   for (const std::string& first : running) {
     NodeNames side = clean_side_of(first, running, cut);
     const bool is_sound =
         std::ranges::none_of(side, [this](const std::string& node) { return damaged_.contains(node); });
-    if (2 * side.size() > nodes_.size() && side.size() < nodes_.size() && is_sound) return side;
+    if (voters.is_majority(side, nodes_.size()) && side.size() < nodes_.size() + voters.added.size() && is_sound)
+      return side;
   }
   return {};
 }
@@ -222,7 +257,8 @@ Duty FaultState::duty() const {
   if (has_finding_) return {.excuse = "a node has failed already"};
   if (has_unhealed_fault_) return {.excuse = "a fault could not be undone"};
   if (2 * damaged_.size() >= nodes_.size()) return {.excuse = "too many nodes have damaged files"};
-  if (active_.empty() && down_.empty()) return {Duty::Kind::recovery, nodes_, limits_.recovery, clocks_right_at_, true};
+  if (std::ranges::all_of(active_, std::bind_front(&FaultState::is_completed_upgrade, this)) && down_.empty())
+    return {Duty::Kind::recovery, nodes_, limits_.recovery, clocks_right_at_, true};
   if (may_lack_failover_) return {.excuse = "a clock fault or an action may still have an effect"};
   Duty duty{Duty::Kind::failover, untouched_majority(), failover_limit(), {}, limits_.failover.has_value()};
   if (duty.nodes.empty()) return {.excuse = "the faults in force leave no majority untouched"};

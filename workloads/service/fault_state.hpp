@@ -32,8 +32,8 @@ class FaultState {
   bool see_answer(const std::string& node, Instant now);
   // All nodes have been seen to be level, and to serve.
   void see_passed_audit();
-  // It has no effect if the user has set a limit.
-  void assume_failover_limit(Duration limit);
+  // See ServiceWatch::assume_raft().
+  void assume_raft(Duration failover_limit);
 
   [[nodiscard]] Duty duty() const;
   // A node whose files were damaged may refuse to run or to serve.
@@ -60,6 +60,7 @@ class FaultState {
   void grant_grace(const ActiveFault& fault, Instant now);
   void note_restart(const std::string& node, Instant now);
   [[nodiscard]] Duration failover_limit() const { return limits_.failover.value_or(notable_outage); }
+  [[nodiscard]] bool is_completed_upgrade(const ActiveFault& fault) const;
   [[nodiscard]] NodeNames untouched_majority() const;
 
   NodeNames nodes_;
@@ -68,7 +69,7 @@ class FaultState {
   std::set<std::string> down_, damaged_;
   std::map<std::string, Grace> graces_;
   Instant clocks_right_at_ = {};
-  bool is_failover_limit_assumed_ = false;
+  bool is_raft_ = false, is_failover_limit_assumed_ = false;
   bool has_finding_ = false;
   bool has_unhealed_fault_ = false;  // until the final healing
   bool may_lack_failover_ = false;   // until an audit has passed

@@ -48,8 +48,9 @@ class ServiceWatch {
   void see(const Event& event);
   void see_nodes(const std::vector<NodeSample>& samples, Instant now);
   void see_passed_audit();
-  // A Raft owes a failover even without `fails-over-within`. This limit then holds from the next fault on.
-  void assume_failover_limit(Duration limit) { faults_.assume_failover_limit(limit); }
+  // A Raft owes a failover even without `fails-over-within`, and then this limit holds from the next fault on. It also
+  // owes one after a snapshot, with mixed versions, and to a majority of both its old and its new members.
+  void assume_raft(Duration failover_limit) { faults_.assume_raft(failover_limit); }
   // A pause of more than a quarter of a second between two calls is time in which Faultline did not run.
   void advance(Instant now);
   // The clients could not reach the cluster from that time on, for a reason of our own. A limit that ran out later is

@@ -97,6 +97,10 @@ void HuntEngine::finish_run(const PlannedRun& planned, EndedRun ended) {
   run_seconds_ += record.measured.seconds;
   run_cpu_seconds_ += record.measured.cpu_seconds;
   state_.cpu_seconds += record.measured.cpu_seconds;
+  if (planned.tests && record.operations == 0 && planner_.walks().give_up_single_node(*planned.tests)) {
+    (void)live::remove_tree(folder_.path() / "runs" / planned.spec.id).ok();
+    return console_.note("a cluster of one node does not serve, so no further walk has that size");
+  }
   add_run(planned, std::move(ended));
   save();
   broken_in_a_row_ = record.outcome == Outcome::broken ? broken_in_a_row_ + 1 : 0;
@@ -119,7 +123,11 @@ void HuntEngine::add_run(const PlannedRun& planned, EndedRun ended) {
     broken_in_a_row_ = 0;
   }
   add_planned_run(matrix_, record);
-  if (planned.tests) planner_.suite().learn(*planned.tests, read_suite_run(directory, record, tally_));
+  if (planned.tests) {
+    const SuiteRun run = read_suite_run(directory, record, tally_);
+    planned.stage == walks_stage ? planner_.walks().learn(*planned.tests, run)
+                                 : planner_.suite().learn(*planned.tests, run);
+  }
   if (adopt_findings(record, directory, landmarks) || is_worth_keeping(record)) {
     kept_bytes_ += folder_bytes(all_attempts);
     record.measured.directory = directory.lexically_relative(folder_.path()).string();

@@ -106,7 +106,8 @@ std::vector<std::string> HuntEngine::findings_to_shrink() const {
   const bool is_early = spent() < matrix_.budget.total / 3;
   std::vector<std::string> ids;
   for (const auto& [id, work] : state_.findings) {
-    const bool has_episodes = work.stage == episodes_stage || work.stage == usual_stage || work.stage == suite_stage;
+    const bool has_episodes = work.stage == episodes_stage || work.stage == usual_stage || work.stage == suite_stage ||
+                              work.stage == walks_stage;
     const bool can_wait = is_early && tally_.runs_with(id) < 2 && !has_episodes;
     if (!work.was_shrunk && !work.directory.empty() && !tally_.is_accepted(id) && !shrinking_.contains(id) && !can_wait)
       ids.push_back(id);
@@ -129,7 +130,8 @@ bool HuntEngine::start_shrinking() {
     left -= seconds_of(allowance.time) * static_cast<double>(allowance.runs_at_once);
   const double least = std::min(left, 5 * seconds_of(usual_run()));
   const double share = std::max(least, left / static_cast<double>(waiting.size() + 3));
-  const Duration longest = std::max<Duration>(matrix_.budget.total / 12, std::chrono::seconds(75));
+  const bool is_of_walk = state_.findings.at(waiting.front()).stage == walks_stage;  // It has the most to remove.
+  const Duration longest = std::max<Duration>(matrix_.budget.total / 12, std::chrono::seconds(is_of_walk ? 180 : 75));
   const Duration time = std::min({from_seconds(share / static_cast<double>(width)), longest, matrix_.budget.shrink_live,
                                   matrix_.budget.total - spent()});
   if (time < std::max<Duration>(usual_run(), std::chrono::seconds(5))) return false;

@@ -30,6 +30,19 @@ std::vector<HuntSituation> situations_of(composed::Experience experience) {
   return situations;
 }
 
+// Walks take the place of most episodes, so only what they lack is a gap.
+void add_steps_of_walks(std::vector<HuntSituation>& situations, WalkTally walks) {
+  std::erase_if(situations, [](const HuntSituation& one) { return one.times == 0; });
+  for (const suite::StepKind& kind : suite::step_kinds()) {
+    const std::string name(kind.name);
+    if (!kind.plays_script())
+      situations.push_back({.name = "walk-" + name,
+                            .text = suite::phrase_of(kind),
+                            .times = walks.taken[name],
+                            .lack = walks.lacks[name]});
+  }
+}
+
 }  // namespace
 
 // Of two shards' examples of a finding, one that has recurred is better, and then the smaller one.
@@ -41,6 +54,7 @@ void HuntState::merge(const HuntState& shard) {
   recovery_time = std::max(recovery_time, shard.recovery_time);
   injected_groups.insert(shard.injected_groups.begin(), shard.injected_groups.end());
   merge_cases(suite, shard.suite);
+  walks.merge(shard.walks);
   episodes.merge(shard.episodes);
   if (workloads.empty()) workloads = shard.workloads;
   const auto rank = [](const HuntFinding& one) {
@@ -56,8 +70,9 @@ void HuntState::amend(CampaignReport& report, const std::string& directory) cons
   HuntSummary& hunt = report.hunt.emplace();
   hunt.cpu_seconds = cpu_seconds;
   hunt.recovery_seconds = std::chrono::duration<double>(recovery_time).count();
-  hunt.episodes = episodes.episodes;
+  hunt.episodes = episodes.episodes + walks.walks;
   hunt.situations = situations_of(episodes);
+  if (walks.walks > 0) add_steps_of_walks(hunt.situations, walks);
   for (const std::string& workload : workloads) {
     if (std::ranges::count(report.cells, workload, &CampaignCell::workload) == 0)
       hunt.workloads_never_run.push_back(workload);
@@ -113,6 +128,7 @@ std::string to_json(const HuntState& state, const FindingTally& tally) {
                                         {"workloads", list_of_strings(state.workloads)},
                                         {"coverage", Value::map({{"groups", list_of_strings(state.injected_groups)}})},
                                         {"suite", cases_to_value(state.suite)},
+                                        {"walks", state.walks.to_value()},
                                         {"episodes", state.episodes.to_value()},
                                         {"findings", Value::map(std::move(findings))}})) +
          "\n";
@@ -134,7 +150,8 @@ Result<HuntState> hunt_state_from(std::string_view json) {
                   .injected_groups = strings_in<std::set<std::string>>(stored.get("coverage").get("groups")),
                   .workloads = strings_in<std::vector<std::string>>(stored.get("workloads")),
                   .episodes = composed::Experience::from_value(stored.get("episodes")),
-                  .suite = cases_from_value(stored.get("suite"))};
+                  .suite = cases_from_value(stored.get("suite")),
+                  .walks = WalkTally::from_value(stored.get("walks"))};
   for (const auto& [key, one] : entries_in(stored.get("findings"))) {
     // An id names a directory.
     const std::string id = as_string(key);

@@ -4,7 +4,7 @@
 
 #include <faultline/finding.hpp>
 
-#include "adapters/campaign/suite/suite_cases.hpp"
+#include "adapters/campaign/suite/walk_planner.hpp"
 #include "ledger/tally.hpp"
 #include "nemesis/episodes/experience.hpp"
 
@@ -39,6 +39,7 @@ struct HuntState {
   std::vector<std::string> workloads = {};           // that the system offers
   composed::Experience episodes = {};
   SuiteCases suite = {};  // empty unless the system is a Raft
+  WalkTally walks = {};
 
   void merge(const HuntState& shard);
   // Adds the situations, the suite, and each finding's directory, steps and smallest schedule. `directory` is the hunt's.

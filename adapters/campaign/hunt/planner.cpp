@@ -148,9 +148,21 @@ void HuntPlanner::sample_run(PlannedRun& run, Duration left, Rng& rng) {
   start_settings_.steer(options, rng);
 }
 
+// Null for a run of episodes or patterns. A Raft needs only a few, for other workloads and for faults such as clocks.
+const char* HuntPlanner::scripted_stage(std::uint64_t number, Duration left) const {
+  if (!walks_.has_next() || offer_.most_episodes) return number % 2 == 0 && suite_.has_next() ? suite_stage : nullptr;
+  const Options& given = matrix_.targets[matrix_.hunt->target].options;
+  const bool needs_others =
+      offer_.workloads.front() == "mvcc" || given.contains("nemesis") || !matrix_.hunt->workloads.empty();
+  if (number % (needs_others ? 2 : 8) == 1 || wants_old_cluster(left)) return nullptr;
+  if (!suite_.has_next()) return walks_stage;
+  // A frequent finding makes the suite slow, and must not keep the walks waiting.
+  return number % 3 == 0 || (suite_.is_next_test_untried() && !has_explored()) ? suite_stage : walks_stage;
+}
+
 void HuntPlanner::plan_tests(PlannedRun& run, Duration left) {
-  const SuiteBatch& batch = run.tests.emplace(suite_.next(1, run.spec.seed));
-  run.stage = suite_stage;
+  const SuiteBatch& batch =
+      run.tests.emplace(run.stage == walks_stage ? walks_.next(run.spec.seed) : suite_.next(1, run.spec.seed));
   run.lasts = std::min(batch.time_limit, std::max<Duration>(left - overhead(left), seconds(1)));
   run.spec.options = batch.options;
   run.spec.options.insert(offer_.suite_options.begin(), offer_.suite_options.end());
@@ -227,7 +239,8 @@ PlannedRun HuntPlanner::next(Duration left) {
     run.stage = "only " + group;
     run.spec.options =
         fixed_run(matrix_, offer_.workloads.front(), {{"nemesis", group}, {"nemesis." + group + ".interval", "1s"}});
-  } else if (number % 2 == 0 && suite_.has_next()) {
+  } else if (const char* stage = scripted_stage(number, left)) {
+    run.stage = stage;
     plan_tests(run, left);
   } else {
     sample_run(run, left, rng);

@@ -2,7 +2,7 @@
 //
 // First the regression tests, a run of composed episodes with the usual settings, which times a failover, and one for each
 // action that no episode may have. Then runs with sampled settings: most play composed episodes, and the others patterns.
-// For a Raft, every other run plays tests of the suite, until that is through.
+// A Raft gets each test of the suite instead, and then walks, between which the remaining variants are played.
 // A run lasts several times as long as its cluster takes to start, and in a long hunt one cluster grows old.
 #pragma once
 
@@ -30,14 +30,15 @@ struct HuntOffer {
   Duration recovery_limit{};
   SuiteCases suite = {};
   Options suite_options = {};  // of the runs that play it
+  SuiteOffer to_walks = {.lack = "the system is no Raft"};
 };
 
 struct PlannedRun {
   RunSpec spec;  // not in the matrix yet
   std::string stage;
-  std::optional<SuiteBatch> tests = {};
-  std::uint64_t episodes = 0;  // the most that it plays
-  Duration lasts{};            // if the planner has chosen it
+  std::optional<SuiteBatch> tests = {};  // or walks
+  std::uint64_t episodes = 0;            // the most that it plays
+  Duration lasts{};                      // if the planner has chosen it
 };
 
 class HuntPlanner {
@@ -56,6 +57,7 @@ class HuntPlanner {
 
   StartSettings& start_settings() { return start_settings_; }
   SuitePlanner& suite() { return suite_; }
+  WalkPlanner& walks() { return walks_; }
 
   // The options of a run with the preset, before anything is known.
   static Options sampled_options(const Matrix& matrix, const std::string& workload);
@@ -65,6 +67,7 @@ class HuntPlanner {
   [[nodiscard]] Duration election_time() const;
   [[nodiscard]] Options usual_options() const;
   void sample_run(PlannedRun& run, Duration left, Rng& rng);
+  [[nodiscard]] const char* scripted_stage(std::uint64_t number, Duration left) const;
   void plan_tests(PlannedRun& run, Duration left);
   void limit_run(PlannedRun& run, Duration left);
   [[nodiscard]] bool wants_old_cluster(Duration left) const;
@@ -77,6 +80,7 @@ class HuntPlanner {
   const FindingTally& tally_;
   const HuntOffer offer_;
   SuitePlanner suite_;
+  WalkPlanner walks_{offer_.to_walks, state_.walks};
   std::deque<std::pair<std::string, Options>> first_runs_;  // by stage; those that are not begun
   std::uint64_t episodes_in_flight_ = 0;                    // at most
   StartSettings start_settings_{offer_.sampled_values};

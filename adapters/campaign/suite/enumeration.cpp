@@ -20,19 +20,6 @@ struct SettingsChoice {
   bool is_for_reads = false;
 };
 
-// `turn` 0 gives the most telling value. A timeout stays at its shortest, because a longer one only takes longer.
-std::string value_at_turn(const std::vector<std::string>& values, std::size_t turn) {
-  if (const auto smallest = smallest_amount({values.begin() + 1, values.end()})) {
-    const bool is_timeout = smallest->find_first_not_of("0123456789") != std::string::npos;
-    return turn == 1 && !is_timeout ? values.front() : *smallest;
-  }
-  std::vector<std::string> distinct;
-  for (const std::string& value : values) {
-    if (std::ranges::count(distinct, value) == 0) distinct.push_back(value);
-  }
-  return distinct[turn % distinct.size()];
-}
-
 std::vector<SettingsChoice> settings_choices(const SuiteOffer& offer) {
   constexpr std::size_t most_turns = 6;
   std::vector<SettingsChoice> choices;
@@ -51,21 +38,6 @@ std::vector<SettingsChoice> settings_choices(const SuiteOffer& offer) {
     choices.back().settings["reads"] = path;
   }
   return choices;
-}
-
-std::string lack_for(const ChosenVariant& variant, const SuiteOffer& offer) {
-  const suite::Needs& needs = variant.needs;
-  if (!offer.lack.empty()) return offer.lack;
-  for (const auto& [group, lack] : offer.group_lacks) {
-    if (needs.groups.contains(group) || variant.restart == group) return lack;
-  }
-  if (offer.size_lacks.contains(needs.nodes)) return offer.size_lacks.at(needs.nodes);
-  if (needs.commit_index && !offer.commit_index_lack.empty()) return offer.commit_index_lack;
-  if (needs.snapshot && !offer.snapshot_lack.empty()) return offer.snapshot_lack;
-  if (needs.compaction && !offer.compaction_lack.empty()) return offer.compaction_lack;
-  if (needs.reads && !offer.reads_lack.empty()) return offer.reads_lack;
-  if (needs.follower_reads && !offer.follower_reads_lack.empty()) return offer.follower_reads_lack;
-  return needs.learner ? offer.learner_lack : "";
 }
 
 bool is_played_with(const ChosenVariant& variant, const SettingsChoice& choice, const SuiteOffer& offer) {
@@ -120,6 +92,35 @@ Result<std::vector<ChosenVariant>> variants_named(const std::string& name) {
 
 }  // namespace
 
+// A timeout stays at its shortest, because a longer one only takes longer.
+std::string value_at_turn(const std::vector<std::string>& values, std::size_t turn) {
+  if (const auto smallest = smallest_amount({values.begin() + 1, values.end()})) {
+    const bool is_timeout = smallest->find_first_not_of("0123456789") != std::string::npos;
+    return turn == 1 && !is_timeout ? values.front() : *smallest;
+  }
+  std::vector<std::string> distinct;
+  for (const std::string& value : values) {
+    if (std::ranges::count(distinct, value) == 0) distinct.push_back(value);
+  }
+  return distinct[turn % distinct.size()];
+}
+
+std::string lack_for(const suite::Needs& needs, const SuiteOffer& offer) {
+  if (!offer.lack.empty()) return offer.lack;
+  for (const auto& [group, lack] : offer.group_lacks) {
+    if (needs.groups.contains(group)) return lack;
+  }
+  if (offer.size_lacks.contains(needs.nodes)) return offer.size_lacks.at(needs.nodes);
+  if (needs.commit_index && !offer.commit_index_lack.empty()) return offer.commit_index_lack;
+  if (needs.snapshot && !offer.snapshot_lack.empty()) return offer.snapshot_lack;
+  if (needs.compaction && !offer.compaction_lack.empty()) return offer.compaction_lack;
+  if (needs.reads && !offer.reads_lack.empty()) return offer.reads_lack;
+  if (needs.follower_reads && !offer.follower_reads_lack.empty()) return offer.follower_reads_lack;
+  if (needs.large_values && !offer.large_values_lack.empty()) return offer.large_values_lack;
+  if (needs.rollback && !offer.rollback_lack.empty()) return offer.rollback_lack;
+  return needs.learner ? offer.learner_lack : "";
+}
+
 Result<std::vector<ChosenVariant>> choose_variants(const std::vector<std::string>& names) {
   std::vector<ChosenVariant> chosen;
   for (const std::string& name : names) {
@@ -137,17 +138,23 @@ Result<std::vector<ChosenVariant>> choose_variants(const std::vector<std::string
 SuiteCases enumerate_cases(const std::vector<ChosenVariant>& variants, const SuiteOffer& offer) {
   constexpr std::size_t runs_of_named_variant = 5;
   const std::vector<SettingsChoice> choices = settings_choices(offer);
-  std::multimap<std::pair<std::size_t, bool>, SuiteCase> by_rank;
+  std::multimap<std::pair<std::size_t, int>, SuiteCase> by_rank;
   for (std::size_t turn = 0; turn < choices.size(); ++turn) {
     for (const ChosenVariant& variant : variants) {
       const suite::Needs& needs = variant.needs;
-      const std::string lack = lack_for(variant, offer);
+      suite::Needs with_restart = needs;
+      with_restart.groups.insert(variant.restart.value_or(""));
+      const std::string lack = lack_for(with_restart, offer);
+      // Most suites are of one version, and nobody misses an upgrade there.
+      const bool upgrades = needs.groups.contains("upgrade");
+      const bool is_wanted = !upgrades || (offer.has_next_version && (!needs.rollback || offer.rollback_lack.empty()));
+      if (!is_wanted && !variant.is_named) continue;
       if (turn > 0 && (!lack.empty() || !is_played_with(variant, choices[turn], offer))) continue;
       const std::size_t rank = variant.position + turn;
-      // A short hunt gets further if the quick cases come first.
+      // A short hunt gets further if the quick cases come first. An upgrade was asked for, though.
       const bool is_slow = needs.snapshot || needs.nodes > 3 || needs.groups.size() > 1;
       by_rank.emplace(
-          std::pair(rank, is_slow),
+          std::pair(rank, upgrades ? -1 : int{is_slow}),
           SuiteCase{.test = variant.test,
                     .variant = variant.variant,
                     .restart = variant.restart.value_or(restart_at_turn(rank, variant, offer)),
@@ -158,7 +165,7 @@ SuiteCases enumerate_cases(const std::vector<ChosenVariant>& variants, const Sui
                     .client_timeout = needs.patient_clients ? offer.client_timeout : Duration(),
                     .is_named = variant.is_named,
                     .wanted_passes = variant.restart ? runs_of_named_variant : 1,
-                    .runs_alone = variant.is_named,
+                    .runs_alone = variant.is_named || upgrades,
                     .lack = lack});
     }
   }

@@ -15,7 +15,8 @@ struct SuiteOffer {
   std::map<std::string, std::string> group_lacks = {};  // by fault group
   std::map<std::size_t, std::string> size_lacks = {};   // by the number of nodes
   std::string commit_index_lack = {}, snapshot_lack = {}, compaction_lack = {}, learner_lack = {};
-  std::string reads_lack = {}, follower_reads_lack = {};
+  std::string reads_lack = {}, follower_reads_lack = {}, large_values_lack = {}, rollback_lack = {};
+  bool has_next_version = true;
   bool hides_snapshots = false;  // Only its files show them.
   Duration client_timeout = {};  // zero if the user has set it
   std::string compaction = {};   // the action that takes a snapshot
@@ -23,6 +24,11 @@ struct SuiteOffer {
   std::map<std::string, std::vector<std::string>> parameters = {};
   std::vector<std::string> read_paths = {};  // the linearizable ones of a built-in target, if it has several
 };
+
+// What the system lacks for a story; empty if nothing.
+std::string lack_for(const suite::Needs& needs, const SuiteOffer& offer);
+// One of a parameter's values. Turn 0 gives the most telling, and turn 1 the default of a number.
+std::string value_at_turn(const std::vector<std::string>& values, std::size_t turn);
 
 struct ChosenVariant {
   std::string test, variant;

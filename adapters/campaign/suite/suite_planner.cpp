@@ -173,6 +173,15 @@ std::vector<std::size_t> SuitePlanner::waiting_cases() const {
 
 bool SuitePlanner::has_next() const { return !waiting_cases().empty(); }
 
+bool SuitePlanner::is_next_test_untried() const {
+  const std::string& test = cases_[waiting_cases().front()].test;
+  for (std::size_t index = 0; index < cases_.size(); ++index) {
+    const SuiteCase& one = cases_[index];
+    if (one.test == test && running_[index].plays + one.passes + one.misses + one.incidents.size() > 0) return false;
+  }
+  return true;
+}
+
 std::size_t SuitePlanner::cases_left() const {
   std::size_t left = 0;
   for (std::size_t index = 0; index < cases_.size(); ++index) left += is_open(index) ? 1 : 0;
@@ -200,12 +209,12 @@ std::vector<std::size_t> SuitePlanner::choose_cases(std::size_t clusters) const 
   const SuiteCase& first = cases_[waiting.front()];
   std::vector<std::size_t> chosen, member_changes;
   if (first.runs_alone) {
-    chosen.assign(rounds_alone, waiting.front());
+    chosen.assign(first.needs.stories > 1 ? 1 : rounds_alone, waiting.front());
     return chosen;
   }
   // A run without a verdict does not say which of its cases is the reason.
   if (first.is_undecided) return {waiting.front()};
-  // A run's results are known only at its end. A hunt gives the suite every other run, and waits for no result.
+  // A run's results are known only at its end. A hunt waits for no result.
   constexpr Duration longest_run = std::chrono::seconds(35);
   const auto fitting = static_cast<std::size_t>(longest_run / time_of_a_case_);
   const std::size_t in_time = use_ == Use::hunt ? most_cases : std::clamp(fitting, most_basics, most_cases);
@@ -213,14 +222,16 @@ std::vector<std::size_t> SuitePlanner::choose_cases(std::size_t clusters) const 
   const bool is_basic = suite::is_basic(first.test);
   const std::size_t wanted = std::clamp(waiting.size() / clusters, least_cases, is_basic ? most_basics : in_time);
   bool is_spare_free = true;
+  std::size_t stories = 0;
   for (const std::size_t index : waiting) {
     const SuiteCase& one = cases_[index];
-    if (chosen.size() + member_changes.size() == wanted) break;
+    if (stories + member_changes.size() >= wanted) break;
     if (one.runs_alone || one.is_undecided || one.needs.nodes != first.needs.nodes || one.settings != first.settings)
       continue;
     if (suite::is_basic(one.test) != is_basic) continue;
     if (!one.changes_members()) {
       chosen.push_back(index);
+      stories += static_cast<std::size_t>(one.needs.stories);
     } else if (member_changes.size() < most_member_changes && is_spare_free) {
       is_spare_free = !one.needs.learner;  // A learner stays in the cluster.
       member_changes.push_back(index);
@@ -248,7 +259,8 @@ SuiteBatch SuitePlanner::next(std::size_t clusters, std::uint64_t seed) {
     batch.schedule.election_time = std::max<Duration>(measured[measured.size() / 2], std::chrono::milliseconds(100));
   const auto for_a_test =
       std::max<Duration>(elections_for_a_test * batch.schedule.election_time, std::chrono::seconds(30));
-  batch.time_limit = for_a_test * static_cast<Duration::rep>(batch.cases.size() + 2);
+  batch.time_limit = 2 * for_a_test;
+  for (const std::size_t index : batch.cases) batch.time_limit += for_a_test * cases_[index].needs.stories;
   batch.options = first.settings;
   batch.options.insert({{"nodes", std::to_string(first.needs.nodes)}, {"require-faults", "none"}});
   const Duration patience = elections_for_a_client * batch.schedule.election_time;

@@ -49,6 +49,8 @@ class SuitePlanner {
 
   // While batches are running, their results may call for further ones.
   [[nodiscard]] bool has_next() const;
+  // REQUIRES: has_next().
+  [[nodiscard]] bool is_next_test_untried() const;
   // `clusters` run side by side, and share the last cases. REQUIRES: has_next().
   SuiteBatch next(std::size_t clusters, std::uint64_t seed);
   void learn(const SuiteBatch& batch, const SuiteRun& whole_run);

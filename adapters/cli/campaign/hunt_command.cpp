@@ -21,7 +21,7 @@
 #include "print.hpp"
 #include "regressions.hpp"
 #include "run/configure.hpp"
-#include "suite/suite_offer.hpp"
+#include "run/suite_offer.hpp"
 #include "targets/inventory.hpp"
 #include "targets/targets.hpp"
 #include "workloads/data/padding.hpp"
@@ -131,6 +131,7 @@ Result<campaign::HuntOffer> offer_of(campaign::Matrix& matrix, Console& console)
   const SuiteSubject subject = suite_subject(target.options, settings.value(), config.value(), offer.workloads);
   if (subject.offer.lack.empty()) offer.suite = enumerate_cases(campaign::choose_variants({}).value(), subject.offer);
   offer.suite_options = subject.options;
+  offer.to_walks = subject.offer;
   if (system.remote || (system.containers && system.containers->compose.empty())) offer.most_at_once = 1;
   if (auto agreed = agree_to_inventory(config.value(), settings.value().flag("yes"), console); !agreed)
     return agreed.error();

@@ -15,7 +15,8 @@ HelpLayout run_layout() {
        {"watch a running etcd while a command upgrades it",
         "faultline run --endpoints http://n1:2379 --cluster -- ./upgrade.sh"}},
       {{common_heading, "target system workload nemesis time-limit online seed set out"},
-       {"The nodes", "nodes binary server-flags upgrade-to fsync log-entries max-clock-drift gomaxprocs maelstrom"},
+       {"The nodes",
+        "nodes binary server-flags upgrade-to rollback fsync log-entries max-clock-drift gomaxprocs maelstrom"},
        {"Where they run", "network compose nodes-of inventory yes deterministic guest-path"},
        {"The clients",
         "concurrency rate keys reads protocol operation-timeout replace-after silence cold-keys value-size ttl "
@@ -38,7 +39,7 @@ std::vector<HelpLayout> testing_layouts() {
         {"repeat one test", "faultline suite --system mykv --test figure-8"}},
        {{common_heading, "system target list test failed set known out"},
         {"Each run", "parallel seed workload nemesis without recovers-within fails-over-within"},
-        {"The nodes", "nodes network binary server-flags reads gomaxprocs maelstrom"}}},
+        {"The nodes", "nodes network binary server-flags upgrade-to rollback reads gomaxprocs maelstrom"}}},
       {"maelstrom",
        {},
        {{common_heading, "workload bin node-count time-limit rate concurrency nemesis"},
@@ -52,7 +53,7 @@ std::vector<HelpLayout> testing_layouts() {
         {"What it tries",
          "workload nemesis without actions episodes regressions seed time-limit election-time recovery-time mvcc "
          "avoid"},
-        {"The nodes", "nodes binary server-flags upgrade-to gomaxprocs maelstrom"},
+        {"The nodes", "nodes binary server-flags upgrade-to rollback gomaxprocs maelstrom"},
         {"Where they run", "parallel network compose nodes-of inventory yes deterministic"},
         {"Checking", "consistency messages model-program recovers-within fails-over-within"},
         {"In CI", "shard history"}}},

@@ -168,6 +168,7 @@ OptionSpec yes_option() {
 std::vector<OptionSpec> doctor_options() {
   return with_access({
       {"heal", flag, "", "", "clean up after a run that was killed", ""},
+      {"upgrade-to", list, "PROGRAM,…", "", "also start this version of the described server", ""},
       system_option(),
       compose_option(),
       nodes_of_option(),
@@ -251,7 +252,9 @@ std::vector<OptionSpec> run_options() {
        "server program to run for " + cluster_targets(", ") +
            " (default: found in PATH), or a Maelstrom node; also --bin",
        ""},
-      {"upgrade-to", list, "PROGRAM,…", "", "other versions of the server program, for --nemesis upgrade", ""},
+      {"upgrade-to", list, "PROGRAM,…", "", "the next version of the server program, or several, to test an upgrade",
+       ""},
+      {"rollback", flag, "", "", "promise that an upgrade can be rolled back, and test that too", ""},
       {"log-entries", number, "N", "",
        "etcd: take a snapshot every N entries and keep N, so that lagging members get snapshots", ""},
       {"server-flags", text, "FLAGS", "", "more flags for the daemon, separated by spaces; also --set etcd.FLAG=VALUE",
@@ -398,7 +401,7 @@ std::vector<OptionSpec> hunt_options() {
 
 std::vector<OptionSpec> suite_options() {
   const std::vector<std::string> of_hunts_only = split(
-      "compose nodes-of inventory yes deterministic consistency model-program mvcc avoid without actions upgrade-to "
+      "compose nodes-of inventory yes deterministic consistency model-program mvcc avoid without actions "
       "recovery-time election-time messages",
       ' ');
   std::vector<OptionSpec> options = run_options();

@@ -70,11 +70,11 @@ std::string completion_script(std::string_view shell);  // empty for an unknown 
 std::string man_page();
 
 // The options of `run` that `hunt` takes too, and passes on to each of its runs.
-inline constexpr std::array<std::string_view, 25> options_of_hunted_runs{
-    "target",        "system",     "compose",         "nodes-of",          "consistency",
-    "messages",      "mvcc",       "avoid",           "without",           "recovery-time",
-    "actions",       "binary",     "upgrade-to",      "server-flags",      "inventory",
-    "yes",           "nodes",      "recovers-within", "network",           "deterministic",
-    "election-time", "gomaxprocs", "model-program",   "fails-over-within", "maelstrom"};
+inline constexpr std::array<std::string_view, 26> options_of_hunted_runs{
+    "target",     "system",        "compose",       "nodes-of",      "consistency",   "messages",
+    "mvcc",       "avoid",         "without",       "recovery-time", "actions",       "binary",
+    "upgrade-to", "server-flags",  "inventory",     "yes",           "nodes",         "recovers-within",
+    "network",    "deterministic", "election-time", "gomaxprocs",    "model-program", "fails-over-within",
+    "maelstrom",  "rollback"};
 
 }  // namespace faultline::cli

@@ -18,6 +18,7 @@
 #include "history/raft/raft_rules.hpp"
 #include "markdown.hpp"
 #include "nemesis/suite/catalogue.hpp"
+#include "nemesis/walks/vocabulary.hpp"
 #include "options/units.hpp"
 #include "schedules_page.hpp"
 #include "workloads/maelstrom/workloads.hpp"
@@ -173,6 +174,18 @@ std::string suite_page() {
   return page;
 }
 
+std::string walks_page() {
+  std::string page = "[Walks](../walks.md) explains them. NODE is `leader`, `partner`, `other` or `spare`.\n" +
+                     table_head({"step", "what happens", "fault groups beside `partition`"});
+  for (const suite::StepKind& kind : suite::step_kinds()) {
+    std::set<std::string> groups = suite::needs_of(kind).groups;
+    groups.erase("partition");
+    page += table_row(
+        {fmt::format("`{}`", kind.form()), std::string(kind.text), as_code(std::vector(groups.begin(), groups.end()))});
+  }
+  return page;
+}
+
 struct Topic {
   std::string_view name, title;
   std::string (*body)();
@@ -197,6 +210,7 @@ constexpr Topic topics[] = {
      }},
     {"schedules", "Faults and triggers of a schedule", schedules_page},
     {"suite", "Tests of the Raft suite", suite_page},
+    {"walks", "Steps of a walk", walks_page},
     {"findings", "Finding classes",
      [] {
        return "Reports, `[[known]]`, `expect` and `--finding` use these names. Any finding makes a run invalid.\n" +

@@ -73,6 +73,7 @@ constexpr ReferenceRow kind_parameters[] = {
      "If `true`, the fault's node is asked once to remove itself, or to add a spare that is never started"},
     {"membership", "contact", "With `once`: this node is asked instead, to remove the fault's node"},
     {"membership", "non_voter", "If `true`, the new member is not promoted, and stays until another node has to join"},
+    {"membership", "promote", "If `true`, the member without a vote gets one, and leaves when the fault ends"},
     {"clog", "links",
      "Pairs of a sender and a receiver, as in `[[\"n1\",\"n2\"],[\"c0\",\"n1\"]]`. Default: all links of the fault's "
      "nodes"},
@@ -114,6 +115,7 @@ constexpr ReferenceRow kind_parameters[] = {
     {"fsync_error", "nth", "The sync that fails. Default: 1"},
     {"enospc", "bytes", "Required: the size that still fits on the disk"},
     {"slow_disk", "latency", "Required: the delay of a call"},
+    {"slow_disk", "nth", "Only this one of the calls that change a file waits, and no longer than the fault lasts"},
     {"bit_flip", "bits", "The number of bits. Default: 1"},
     {"bit_flip", "file", "A glob. Default: any file"},
     {"bit_flip", "lasting", "`true`: healing leaves the damage, and the node is compared with the others if it serves"},

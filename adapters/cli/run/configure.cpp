@@ -81,6 +81,7 @@ runner::RunConfig plain_config(const Settings& settings, std::string system_name
                  .network = network_of(settings),
                  .binary = settings.text("binary"),
                  .upgrades = settings.list("upgrade-to"),
+                 .promises_rollback = settings.flag("rollback"),
                  .reads = settings.text("reads"),
                  .fsync = settings.text("fsync"),
                  .max_clock_drift = settings.share("max-clock-drift")},
@@ -274,6 +275,8 @@ Result<runner::RunConfig> configure_system(Settings& settings, const Schedule* s
     if (!complete) return complete.error();
     system.description = std::move(complete).value();
     system.containers = described->containers;
+    system.upgrades.clear();  // The description has them now.
+    system.promises_rollback = system.promises_rollback || described->system.node.promises_rollback;
     system.recovery_limit = described->system.node.recovery_limit;
     system.failover_limit = described->system.node.failover_limit;
   } else if (system.server_flags.empty() && !system.maelstrom && !settings.given("inventory")) {

@@ -18,6 +18,7 @@
 #include "preset_options.hpp"
 #include "targets/inventory.hpp"
 #include "targets/targets.hpp"
+#include "upgrade_run.hpp"
 
 namespace faultline::cli {
 namespace {
@@ -113,7 +114,11 @@ int run_and_print(Settings settings, const Schedule* schedule, Console& console,
 
 }  // namespace
 
-int run_command(Settings settings, Console& console) { return run_and_tell(std::move(settings), console, {}); }
+int run_command(Settings settings, Console& console) {
+  if (const auto upgrade = settings.given("schedule") ? std::nullopt : plan_upgrade_run(settings, console))
+    return run_and_print(std::move(settings), &*upgrade, console, {});
+  return run_and_tell(std::move(settings), console, {});
+}
 
 int run_and_tell(Settings settings, Console& console, const Afterword& afterword) {
   if (!settings.given("schedule")) return run_and_print(std::move(settings), nullptr, console, afterword);

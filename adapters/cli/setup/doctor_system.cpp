@@ -101,6 +101,24 @@ void try_power(const Settings& doctor, const std::filesystem::path& logs, Examin
        {}});
 }
 
+// Starts each later version on the data of the one before it.
+void try_upgrade(const Settings& doctor, const std::filesystem::path& logs, Examination& exam, Console& console) {
+  const auto run = as_run(doctor, "upgrade", console);
+  if (!run || !runner::refuse_impossible(run.value()) || exam.unavailable.contains("upgrade")) return;
+  Result<Value> upgraded = Value();
+  const auto up = with_started(run.value(), logs, console, [&](live::Target& target) {
+    for (std::int64_t to = 2; upgraded && to <= std::ssize(run.value().system.description->node.versions); ++to)
+      upgraded =
+          target.faults().apply({.kind = "upgrade", .nodes = target.nodes(), .parameters = Value::map({{"to", to}})});
+  });
+  if (up && upgraded)
+    return exam.findings.push_back({Finding::State::ok, "upgrade", "the nodes start as the next version", {}});
+  const Error& error = up ? upgraded.error() : up.error();
+  exam.findings.push_back(
+      {Finding::State::wrong, "upgrade", "the next version does not start: " + error.message, error.remedy});
+  exam.unavailable["upgrade"] = "the next version does not start";
+}
+
 // Only a cluster whose traffic passes the gate from its start shows its messages.
 void try_messages(runner::RunConfig run, const std::filesystem::path& logs, Examination& exam, Console& console) {
   run.check.reads_messages = true;
@@ -227,6 +245,8 @@ int doctor_system(const Settings& settings, Console& console) {
   if (!up) exam.findings = {{Finding::State::wrong, "start", up.error().message, up.error().remedy}};
   if (exam.has_broken_nodes && interrupts() == 0 && !is_wrong(exam.findings))
     try_messages(run.value(), logs / "messages", exam, console);
+  if (exam.has_broken_nodes && interrupts() == 0 && !is_wrong(exam.findings))
+    try_upgrade(settings, logs / "upgrade", exam, console);
   const bool has_failed = is_wrong(exam.findings);
   if (exam.has_broken_nodes && interrupts() == 0) {
     if (!has_failed) try_power(settings, logs / "power", exam, console);

@@ -17,7 +17,7 @@
 #include "problem_accounts.hpp"
 #include "reports/text/escapes.hpp"
 #include "run/configure.hpp"
-#include "suite_offer.hpp"
+#include "run/suite_offer.hpp"
 
 namespace faultline::cli {
 namespace {

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 
+#include "next_versions.hpp"
 #include "options/units.hpp"
 
 namespace faultline::cli {
@@ -148,6 +149,7 @@ Result<std::optional<Described>> described_by(const Settings& settings) {
   auto system = systems::read_description(settings.description_path(), settings.parameters());
   if (!system) return system.error();
   Described described{.system = std::move(system).value()};
+  if (auto added = add_next_versions(described.system, settings.list("upgrade-to")); !added) return added.error();
   const systems::NodeDescription& node = described.system.node;
   const bool is_elsewhere = settings.given("endpoints") || settings.given("inventory");
   if (asks_for_containers && (is_elsewhere || !node.versions.empty()))
@@ -166,7 +168,12 @@ Result<std::optional<Described>> described_by(const Settings& settings) {
 Result<void> settle_described(Settings& settings, const Described& described) {
   const systems::Description& system = described.system;
   if (settings.given("system")) settings.set("system", system.file);
-  for (const std::string_view option : {"target", "binary", "upgrade-to"}) {
+  if (settings.given("upgrade-to")) {
+    std::vector<std::string> programs = settings.list("upgrade-to");
+    for (std::string& program : programs) program = path_of_program(program);
+    settings.set("upgrade-to", join(programs, ","));
+  }
+  for (const std::string_view option : {"target", "binary"}) {
     if (settings.given(option) && (option != "target" || settings.given("system")))
       return Error::bad_input(fmt::format("--{} applies only to built-in targets", option),
                               "with --system, set it in the description");

@@ -124,6 +124,7 @@ bool asks_for(const Settings& settings, std::string_view package) {
 
 // The programs of a run: the daemon, and what an upgrade goes on to.
 Result<void> settle_binaries(Settings& settings) {
+  if (settings.is_described()) return {};
   const bool named = settings.given("binary") || settings.given("upgrade-to");
   if (named && (settings.given("endpoints") || target_row(settings).facts.is_one_server)) {
     return Error::bad_input(
@@ -148,7 +149,7 @@ Result<void> settle_binaries(Settings& settings) {
     }
     settings.set(option, join(programs, ","));
   }
-  if (!asks_for(settings, "upgrade") || settings.given("upgrade-to") || settings.is_described()) return {};
+  if (!asks_for(settings, "upgrade") || settings.given("upgrade-to")) return {};
   return Error::bad_input("--nemesis upgrade needs another version of the daemon",
                           "name it with --upgrade-to, or use --nemesis rolling");
 }

@@ -124,6 +124,7 @@ struct Cluster {
   // Each step is repeated for `limit`. After a refusal the node is in doubt; an error is the harness's.
   Result<Refusal> take_out(std::size_t node, Duration limit, bool keeps_running = false);
   Result<Refusal> bring_in(std::size_t node, Duration limit, bool stays_learner = false);
+  Refusal promote(std::size_t node, Duration limit);
   // One attempt at one node. The node stays in doubt and keeps its daemon, whatever the answer.
   Refusal request_once(std::size_t contact, std::size_t node, bool adds);
   // REQUIRES: its daemon is down.

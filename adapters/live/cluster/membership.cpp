@@ -115,6 +115,16 @@ Result<void> Cluster::start_joiner(std::size_t node, bool stays_learner) {
   return started ? Result<void>() : started.error();
 }
 
+Refusal Cluster::promote(std::size_t node, Duration limit) {
+  places[node].is_learner = false;
+  nodes[node].is_joining = true;
+  if (auto promoted = ask_members(options.membership->promote, node, Steady::now() + limit); !promoted)
+    return "it could not be promoted to a voter: " + promoted.error().message;
+  nodes[node].standing = Standing::member;
+  nodes[node].is_joining = false;
+  return {};
+}
+
 // A node in doubt is taken out first: an attempt before this one may have got half way.
 Result<Refusal> Cluster::bring_in(std::size_t node, Duration limit, bool stays_learner) {
   if (!nodes[node].kept_down_by.empty()) return Refusal("another fault keeps it down");
@@ -135,10 +145,7 @@ Result<Refusal> Cluster::bring_in(std::size_t node, Duration limit, bool stays_l
     return Refusal("it could not be added: " + added.error().message);
   if (auto started = start_joiner(node, stays_learner); !started) return started.error();
   if (stays_learner) return wait_unless_disturbed(node) ? Refusal() : Refusal("it did not start as a learner");
-  if (auto promoted = ask_members(options.membership->promote, node, Steady::now() + step_limit); !promoted)
-    return Refusal("it could not be promoted to a voter: " + promoted.error().message);
-  nodes[node].standing = Standing::member;
-  nodes[node].is_joining = false;
+  if (Refusal refusal = promote(node, step_limit)) return refusal;
   return wait_unless_disturbed(node)
              ? Refusal()
              : Refusal("not ready within " + to_text(options.ready_limit) + " after it was added");

@@ -23,8 +23,7 @@ bool has_blind_action(const RunConfig& config) {
 }  // namespace
 
 bool plays_tests(const FaultConfig& faults) {
-  const auto is_test = [](const ComposedEpisode& episode) { return !episode.test.empty(); };
-  return faults.schedule && std::ranges::any_of(faults.schedule->episodes, is_test);
+  return faults.schedule && std::ranges::any_of(faults.schedule->episodes, &ComposedEpisode::is_scripted);
 }
 
 bool needs_gate(const RunConfig& config) {

@@ -7,9 +7,12 @@
 #include "congestion.hpp"
 #include "nemesis/player/player.hpp"
 #include "sampling.hpp"
+#include "workloads/data/padding.hpp"
 
 namespace faultline::runner {
 namespace {
+
+constexpr std::size_t large_value_of_built_ins = 1 << 20;  // etcd refuses requests beyond 1.5 MiB.
 
 class EpisodeDriver final : public Generator::Node, public World, public std::enable_shared_from_this<EpisodeDriver> {
  public:
@@ -146,6 +149,9 @@ PlayedEpisodes play_episodes(const RunConfig& config, Generator workload, Played
   options.compares_digests = is_built_in || (status && !status->digest.empty());
   options.compares_members = is_built_in || (status && !status->members.empty());
   options.changes_members_directly = is_built_in;
+  options.versions = drawing.versions;
+  if (takes_value_size(config.workload) && !config.system.maelstrom)
+    options.large_value_size = description ? description->client.largest_value : large_value_of_built_ins;
   // Until then it answers "unhealthy cluster".
   if (is_built_in && config.system.row->facts.name == "etcd")
     options.calm_before_change = std::chrono::milliseconds(5500);

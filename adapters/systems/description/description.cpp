@@ -185,6 +185,7 @@ class DescriptionReader {
     if (section.find("fails-over-within") != nullptr)
       node.failover_limit = section.duration("fails-over-within", node.recovery_limit);
     node.stop_limit = section.duration("stops-within", node.stop_limit);
+    node.promises_rollback = section.flag("rollback");
     node.is_leaderless = section.flag("leaderless");
     if (Section leader = section.section("leader")) {
       if (node.is_leaderless) section.complain("leaderless", "leaderless contradicts the probe `leader`");
@@ -491,7 +492,8 @@ std::optional<std::string> lines_for(const Description& system, std::string_view
   if (is_built_in_action(package) && std::ranges::count(system.actions, package, &Action::name) == 0)
     return fmt::format(R"([actions] {0} = ["./ctl", "{0}", "{{client}}"])", package);
   if (system.node.versions.empty()) return std::nullopt;
-  if (package == "upgrade" && system.node.versions.size() < 2) return R"([node] upgrade = [["./next-version", …]])";
+  if (package == "upgrade" && system.node.versions.size() < 2)
+    return R"(--upgrade-to PROGRAM, or [node] upgrade = [["./next-version", …]])";
   if ((package == "membership" || package == "wipe") && !system.membership)
     return "[membership] remove = […], add = […]";
   return std::nullopt;

@@ -48,7 +48,9 @@ inline constexpr ReferenceRow description_keys[] = {
     {"[node]", "restart", "Words added to `start` at each start with existing data"},
     {"[node]", "first", "Commands that run before a start with empty data"},
     {"[node]", "before", "One command that runs before each later start. The last line of its output is `{before}`"},
-    {"[node]", "upgrade", "Other versions of `start`, for `--nemesis upgrade`"},
+    {"[node]", "upgrade",
+     "Later versions of `start`, if they differ by more than the program that `--upgrade-to` names"},
+    {"[node]", "rollback", "`true` promises that the old version runs on what the new one has stored"},
     {"[node]", "environment", "Environment variables, as in `{ LOG = \"debug\" }`"},
     {"[node]", "user",
      "The user who runs `start`, `first` and `before`, and owns `{data}`. On this machine it applies only if Faultline "

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "nemesis/episodes/words.hpp"
+#include "walk_shrinker.hpp"
 
 namespace faultline::triage {
 namespace {
@@ -21,7 +22,7 @@ class EpisodeShrinker {
  public:
   explicit EpisodeShrinker(const PlayEpisodes& play) : play_(play) {}
 
-  ShrunkEpisodes run(const Episodes& played) {
+  ShrunkEpisodes run(const Episodes& played, const ScreenEpisodes& screen) {
     // A finding may show only when the next episode has begun, or need what earlier ones have left.
     for (std::size_t count = 1; result_.episodes.empty() && count < 3 * played.size(); count *= 3) {
       const auto first = played.end() - static_cast<std::ptrdiff_t>(std::min(count, played.size()));
@@ -31,7 +32,10 @@ class EpisodeShrinker {
       earlier.pop_back();
       attempt({earlier.back()}, least_rounds);
     }
-    if (result_.episodes.size() == 1) remove_parts();
+    if (result_.episodes.size() != 1) return result_;
+    result_.is_minimal = true;
+    if (!result_.episodes.front().walk.empty()) remove_steps(screen);
+    remove_parts();
     return result_;
   }
 
@@ -42,12 +46,19 @@ class EpisodeShrinker {
     auto trial = play_(episodes, rounds);
     if (!trial || !trial->has_recurred) return trial;
     result_.episodes = episodes;
+    taken_ = trial->taken;
     rounds_ = std::clamp(3 * trial->played.size(), rounds_, most_rounds);
     return trial;
   }
 
+  void remove_steps(const ScreenEpisodes& screen) {
+    std::vector<ShrunkEpisodes> suspects = shorter_walks(result_.episodes.front(), taken_, rounds_ - 1, screen);
+    while (suspects.size() > 1 && !attempt(suspects.back().episodes, most_rounds).value_or(EpisodeTrial()).has_recurred)
+      suspects.pop_back();
+    result_ = suspects.back();
+  }
+
   void remove_parts() {
-    result_.is_minimal = true;
     for (std::set<std::string> tried;;) {
       const ComposedEpisode current = result_.episodes.front();
       const Episodes plainer = plainer_episodes(current);
@@ -68,13 +79,14 @@ class EpisodeShrinker {
 
   const PlayEpisodes& play_;
   ShrunkEpisodes result_;
+  std::set<std::size_t> taken_;
   std::size_t rounds_ = least_rounds;  // after which a miss counts
 };
 
 }  // namespace
 
-ShrunkEpisodes shrink_episodes(const Episodes& played, const PlayEpisodes& play) {
-  return EpisodeShrinker(play).run(played);
+ShrunkEpisodes shrink_episodes(const Episodes& played, const PlayEpisodes& play, const ScreenEpisodes& screen) {
+  return EpisodeShrinker(play).run(played, screen);
 }
 
 }  // namespace faultline::triage

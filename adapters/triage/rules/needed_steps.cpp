@@ -16,7 +16,12 @@ namespace {
 
 StepNames steps_of(const composed::EpisodeRecord& episode, const std::vector<FaultRecord>& faults, Instant until) {
   StepNames steps(episode.situations.begin(), episode.situations.end());
+  for (const auto& [index, time] : episode.walk_steps) {
+    if (time < until) steps.insert(name_of_step(episode.episode, index));
+  }
   for (const FaultRecord& fault : faults) {
+    // A walk has a partition where it examines a stall, and so none after the fix.
+    if (!episode.episode.walk.empty() && (fault.kind == FaultKind::partition || fault.kind_name == "gate")) continue;
     if (fault.start.invoked_at >= episode.began && fault.start.invoked_at < until && took_effect(fault))
       steps.insert(fault.kind_name);
   }
@@ -27,6 +32,8 @@ std::string missing_in_episodes(const History& replay, std::size_t least_episode
   const std::vector<FaultRecord> faults = fault_records(replay);
   auto episodes = composed::episode_records(replay);
   std::erase_if(episodes, [](const auto& episode) { return episode.ended == no_time; });
+  const auto was_cut_short = [](const auto& episode) { return !episode.why_unreached().empty(); };
+  if (!episodes.empty() && std::ranges::all_of(episodes, was_cut_short)) return episodes.back().why_unreached();
   if (episodes.size() < least_episodes) return fmt::format("episode {} did not end", episodes.size() + 1);
   std::vector<std::string> fewest(steps.begin(), steps.end());
   for (const composed::EpisodeRecord& episode : episodes) {
@@ -85,6 +92,10 @@ std::string name_with_refusal(const FaultRecord& fault) {
 
 }  // namespace
 
+std::string name_of_step(const ComposedEpisode& walk, std::size_t index) {
+  return fmt::format("step {} ({})", index + 1, walk.walk[index].substr(0, walk.walk[index].find(':')));
+}
+
 StepNames steps_before(const History& history, Instant seen) {
   auto episodes = composed::episode_records(history);
   std::erase_if(episodes, [seen](const auto& episode) { return episode.began > seen; });
@@ -93,7 +104,8 @@ StepNames steps_before(const History& history, Instant seen) {
 
 std::string missing_step(const History& replay, const Schedule& round, const StepNames& steps) {
   if (round.episodes.empty()) return missing_fault(replay, round.decisions);
-  if (!round.episodes.back().test.empty()) return missing_test(replay, round.episodes.back());
+  if (!round.episodes.back().test.empty() && round.episodes.back().walk.empty())
+    return missing_test(replay, round.episodes.back());
   return missing_in_episodes(replay, steps.empty() ? round.episodes.size() : 1, steps);
 }
 

@@ -8,8 +8,11 @@
 
 namespace faultline::triage {
 
-// Situations, and kinds of faults that took effect.
+// Situations, kinds of faults that took effect, and the steps that a walk has taken.
 using StepNames = std::set<std::string>;
+
+// "step 3 (isolate)". It has no number of a file call, since a sweep shifts those.
+std::string name_of_step(const ComposedEpisode& walk, std::size_t index);
 
 // Those of the episode in which a finding was seen at this time; none in a run without episodes.
 StepNames steps_before(const History& history, Instant seen);

@@ -102,6 +102,45 @@ void failed_write(Scenario& t) {
   t.age(victim);
 }
 
+// Returns the victim. Each round begins on what the crash before it has left.
+Node strike_in_transition(Scenario& t, const Node& leader, CallFault crash) {
+  Node a = t.other({leader}), b = t.other({leader, a});
+  if (t.has("compaction")) {
+    t.await_catch_up(a, leader);
+    t.strike_call(a, crash);
+    t.provoke_snapshot(a, leader);
+    t.await_strike(a, leader);
+    return a;
+  }
+  Node victim = b, sender = leader;
+  if (t.has("install")) {
+    t.talk({leader, a});
+    t.outgrow(leader, b);
+  } else if (t.has("truncation")) {
+    t.silence();
+    t.try_write(leader, 3);
+    victim = leader;
+    sender = t.carry_on({a, b});
+  }
+  t.lose_held();
+  t.strike_call(victim, crash);
+  t.talk_all();
+  t.await_strike(victim, sender);
+  return victim;
+}
+
+void crash_point(Scenario& t) {
+  t.cluster();
+  const CallFault crash = t.has("power") ? CallFault::power_loss : CallFault::kill;
+  t.sweep_calls([&t, crash] {
+    const Node victim = strike_in_transition(t, t.carry_on(t.all()), crash);
+    t.end_strike(victim);
+    if (t.has(control_word)) t.restart(victim);
+    t.settle();
+    t.expose(victim);  // The next snapshot could repair its state.
+  });
+}
+
 }  // namespace
 
 Topic durability_tests() {
@@ -141,6 +180,17 @@ Topic durability_tests() {
        .variants = {"plain", "leader"},
        .script = torn_write,
        .relies_on = {"synced-write"}},
+      {.name = "crash-point",
+       .title = "A node recovers from a crash at any file call",
+       .story = "A node is killed or loses power at each file call in turn, while it installs a snapshot, compacts its "
+                "log or truncates it.",
+       .source = "Ongaro's thesis, section 5.1",
+       .advice =
+           "Look at the order of the file calls, and at what a start does with the files of an unfinished change.",
+       .variants = {"install", "compaction", "truncation", "install+power", "compaction+power", "truncation+power"},
+       .script = crash_point,
+       .harms = {Harm::wrong_data, Harm::crash, Harm::lag, Harm::lost_term},
+       .relies_on = {"synced-write", "synced-compaction", "synced-truncation", "stale-tail", "snapshot-install"}},
       {.name = "failed-write",
        .title = "A failed disk write does not count",
        .story = "A node's disk refuses writes for a moment. It is one of a bare majority and restarts, or has several "

@@ -25,5 +25,6 @@ Topic client_tests();
 Topic read_tests();
 Topic membership_tests();
 Topic progress_tests();
+Topic upgrade_tests();
 
 }  // namespace faultline::suite

@@ -72,5 +72,48 @@ TEST(HuntPlanner, EveryOtherRunPlaysTheSuiteUntilItIsThrough) {
   EXPECT_EQ(sizes, "-4-5----");
 }
 
+std::vector<PlannedRun> runs_of_raft(const SuiteOffer& system, std::size_t count) {
+  const Matrix matrix = hunt_of("5m");
+  const FindingTally tally(matrix, "2026-01-01", ".");
+  HuntState state;
+  HuntPlanner planner(matrix, state, tally,
+                      {.workloads = {"register"},
+                       .suite = {{.test = "figure-8", .variant = "plain"}},
+                       .suite_options = {{"workload", "register"}},
+                       .to_walks = system});
+  std::vector<PlannedRun> runs(count);
+  std::ranges::generate(runs, [&] { return planner.next(4min); });
+  return runs;
+}
+
+TEST(HuntPlanner, ARaftGetsTheSuiteAndThenMostlyWalks) {
+  std::string stages;
+  for (const PlannedRun& run : runs_of_raft({}, 10)) stages += run.tests ? run.stage.front() : '-';
+  EXPECT_EQ(stages, "-swwwwww-w");
+}
+
+TEST(HuntPlanner, NoWalkHasWhatTheDescriptionRulesOut) {
+  SuiteOffer system{.size_lacks = {{1, "no"}, {4, "no"}, {5, "no"}}, .reads_lack = "no"};
+  for (const char* group : {"power", "slow-sync", "membership"}) system.group_lacks[group] = "no";
+  for (const PlannedRun& run : runs_of_raft(system, 20)) {
+    if (!run.tests) continue;
+    EXPECT_EQ(run.spec.options.at("nodes"), "3");
+    for (const ComposedEpisode& walk : run.tests->schedule.episodes) {
+      for (const std::string& group : groups_of(walk)) EXPECT_FALSE(system.group_lacks.contains(group)) << to_text(walk);
+      EXPECT_EQ(to_text(walk).find("read"), std::string::npos) << to_text(walk);
+    }
+  }
+}
+
+TEST(HuntPlanner, WalksEndIfNoneCanTakeAStepButOnlyOneSizeIfItIsASingleNode) {
+  WalkTally tally;
+  WalkPlanner planner({}, tally);
+  for (int run = 0; run < 3; ++run) planner.learn({.options = {{"nodes", "1"}}}, {});
+  ASSERT_TRUE(planner.has_next());
+  for (std::uint64_t seed = 0; seed < 30; ++seed) EXPECT_NE(planner.next(seed).options.at("nodes"), "1");
+  for (int run = 0; run < 2; ++run) planner.learn({.options = {{"nodes", "3"}}}, {});
+  EXPECT_FALSE(planner.has_next());
+}
+
 }  // namespace
 }  // namespace faultline::campaign

@@ -1,5 +1,7 @@
 #include "workloads/service/service_watch.hpp"
 
+#include <faultline/formats.hpp>
+#include <faultline/grudge.hpp>
 #include <faultline/recovery.hpp>
 
 #include <gtest/gtest.h>
@@ -68,6 +70,30 @@ class Failover : public testing::Test {
   History history_;
   Instant now_{};
 };
+
+// Who owes a write while these members have changed, and one node is cut off.
+Nodes owing_after(const char* change, const NodeName& cut_off, bool is_raft = true) {
+  service::FaultState state({"n1", "n2", "n3"}, {seconds(10), seconds(3)});
+  if (is_raft) state.assume_raft(seconds(10));
+  const Fault partition{.kind = "partition", .grudge = isolate({"n1", "n2", "n3", "n4"}, {cut_off})};
+  for (const EventType type : {EventType::invoke, EventType::info}) {
+    state.see_note({.type = type, .f = "start-membership", .value = parse_json(change).value()});
+    state.see_note({.type = type, .f = "start-partition", .value = to_value(partition)});
+  }
+  return state.duty().nodes;
+}
+
+TEST(FailoverAfterMemberChange, OnlyARaftsMajorityOfBothItsOldAndItsNewMembersOwesIt) {
+  const char* const added = R"({"parameters":{"change":"grow"},"done":{"added":["n4"]}})";
+  EXPECT_EQ(owing_after(added, "n1"), (Nodes{"n2", "n3", "n4"}));
+  EXPECT_EQ(owing_after(added, "n1", /*is_raft=*/false), Nodes());
+  EXPECT_EQ(owing_after(R"({"parameters":{"change":"grow","non_voter":true},"done":{"added":["n4"]}})", "n1"),
+            (Nodes{"n2", "n3"}));
+  EXPECT_EQ(owing_after(R"({"parameters":{"change":"grow"},"done":{"refused":{"n4":"no answer"}}})", "n1"), Nodes());
+  const char* const removal = R"({"nodes":["n3"],"parameters":{"change":"shrink"},"done":{"requested":["n1"]}})";
+  EXPECT_EQ(owing_after(removal, "n3"), (Nodes{"n1", "n2"}));
+  EXPECT_EQ(owing_after(removal, "n1"), Nodes());
+}
 
 TEST_F(Failover, AMajorityThatRefusesWritesBeyondTheLimitIsAnOutage) {
   start(cut());

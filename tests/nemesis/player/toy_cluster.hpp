@@ -14,7 +14,7 @@ class ToyCluster {
   Duration election = std::chrono::milliseconds(300), catching_up = std::chrono::milliseconds(50);
   std::int64_t kept_entries = 20;  // of the log
   std::int64_t file_calls = 3;     // of every transition
-  bool has_status = true;
+  bool has_status = true, has_digests = false;
   Availability::Level serving = Availability::Level::everywhere;  // as the first probe has seen it
   bool shows_heartbeats = false;                                  // to the gate, whose orders change nothing
   bool shows_replies = false;                                     // to those heartbeats
@@ -34,7 +34,7 @@ class ToyCluster {
                   {.nodes = {"n1", "n2", "n3"},
                    .spares = {"n4"},
                    .workload = find_workload("kv-append").value(),
-                   .deletes = true},
+                   .deletes = true, .compares_digests = has_digests},
                   watch);
     History history;
     const auto record = [&](Event event) {

@@ -76,6 +76,9 @@ func (n *Node) countVote(from int) {
 func (n *Node) HandleVote(r VoteRequest) VoteReply {
 	n.Mu.Lock()
 	defer n.Mu.Unlock()
+	if planted("silent-learner") && !n.config.isVoter(n.Self.ID) {
+		return VoteReply{n.term, false}
+	}
 	led := n.role == Leader || n.leader.ID != 0 && time.Since(n.heard) < electionMin && !planted("eager-vote")
 	if r.Term < n.term || led && (r.Pre || !n.config.isVoter(r.Candidate)) {
 		return VoteReply{n.term, false}

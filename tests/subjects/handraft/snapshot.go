@@ -58,6 +58,9 @@ func (n *Node) takeSnapshot(keep int) {
 
 func (n *Node) adopt(s Snapshot, data []byte) {
 	n.snapshot = snapshotFile{s.Index, s.Config, data}
+	if planted("empty-snapshot") {
+		clear(s.State.Data)
+	}
 	n.kv.restore(s.State)
 	n.commit, n.applied = s.Index, s.Index
 }
@@ -118,6 +121,9 @@ func (n *Node) HandleChunk(r ChunkRequest) ChunkReply {
 	if s.Index > n.commit {
 		if planted("snapshot-without-config") {
 			s.Config = n.config
+		}
+		if planted("log-before-snapshot") {
+			n.log.rebase(s.Index, s.Term)
 		}
 		n.log.save("snapshot", in.data)
 		n.log.rebase(s.Index, s.Term)

@@ -179,7 +179,25 @@ template <>
 class Handler<action::SlowDisk> final : public RuleHandler {
  public:
   Handler(Cluster& cluster, const Fault& fault, const action::SlowDisk& asked)
-      : RuleHandler(cluster, fault, SlowRule{asked.latency}, {.counter = "slowed_calls", .fails_calls = false}) {}
+      : RuleHandler(cluster, fault, SlowRule{asked.latency}, {.counter = "slowed_calls", .fails_calls = false}),
+        asked_(asked) {}
+
+ private:
+  Result<DiskSupervisor::RuleId> add(std::size_t at, DiskRule rule) override {
+    if (asked_.nth_change == 0) return RuleHandler::add(at, std::move(rule));
+    const auto due = ends_of_holds_.emplace_back(std::make_shared<std::atomic<Instant>>());
+    return RuleHandler::add(at, WatchRule{DiskCall::write, asked_.nth_change, false, "",
+                                          [due, latency = asked_.latency] { *due = steady_now() + latency; },
+                                          [due] { return steady_now() < due->load(); }, true});
+  }
+
+  Result<void> removed(std::size_t at, const DiskRuleEffect& effect, Rng& rng) override {
+    for (const auto& due : ends_of_holds_) *due = Instant();
+    return RuleHandler::removed(at, effect, rng);
+  }
+
+  action::SlowDisk asked_;
+  std::vector<std::shared_ptr<std::atomic<Instant>>> ends_of_holds_;
 };
 
 // {"armed":["n1"]}; healed: {"crashed":{"n1":4711}} and what the disks lost.

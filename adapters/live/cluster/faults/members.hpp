@@ -18,6 +18,7 @@ class Handler<action::Membership> final : public FaultHandler {
         keeps_running_(asked.keeps_running),
         once_(asked.once),
         non_voter_(asked.non_voter),
+        promotes_(asked.promotes),
         contact_(asked.contact) {}
 
   Result<void> check() const override {
@@ -31,6 +32,7 @@ class Handler<action::Membership> final : public FaultHandler {
   bool is_procedure() const override { return contact_.empty() || is_applied; }
 
   Result<Value> apply() override {
+    if (promotes_) return promote(cluster_.nodes.size() - 1);
     if (once_ && !is_running_member(aimed_at().front())) return applied(false, {});
     if (!once_ || !grows_) taken_ = aimed_at();
     for (std::size_t at = cluster_.options.nodes.size(); grows_ && taken_.empty() && at < cluster_.nodes.size(); ++at) {
@@ -51,6 +53,14 @@ class Handler<action::Membership> final : public FaultHandler {
   }
 
  private:
+  Result<Value> promote(std::size_t at) {
+    if (!cluster_.places[at].is_learner) return Error::environment("there is no member without a vote");
+    taken_ = {at};
+    if (const Refusal refusal = cluster_.promote(at, membership_step_limit))
+      return Value::map({{"added", Value::list({})}, {"refused", Value::map({{name(at), *refusal}})}});
+    return Value::map({{"added", Value::list({Value(name(at))})}});
+  }
+
   Value request_once(std::size_t contact) {
     taken_.resize(1);
     Fields value{{"requested", Value::list({Value(name(contact))})}};
@@ -74,7 +84,7 @@ class Handler<action::Membership> final : public FaultHandler {
     return to_value(value);
   }
 
-  bool grows_, keeps_running_, once_, non_voter_;
+  bool grows_, keeps_running_, once_, non_voter_, promotes_;
   NodeName contact_;
 };
 

@@ -113,6 +113,7 @@ struct NodeDescription : Launch {
   Texts lists = {};                              // further lists like {peers}: the template of an entry, by name
   std::vector<std::string> awaits_restart = {};  // patterns of log lines
   bool is_leaderless = false;
+  bool promises_rollback = false;
 
   [[nodiscard]] const Launch& launch_of(std::size_t number) const {
     return roles.contains(number) ? roles.at(number) : *this;

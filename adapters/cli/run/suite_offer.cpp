@@ -116,6 +116,11 @@ campaign::SuiteOffer offer_to_suite(const campaign::Options& given, const runner
   offer.hides_snapshots = described && described->node.status.value_or(systems::StatusDescription()).snapshot.empty();
   if (system.description && system.description->client.reads_at_leader)
     offer.follower_reads_lack = "the description sends all reads to the leader";
+  offer.has_next_version = runner::drawing_of(config).versions > 1;
+  if (!offer.has_next_version) offer.group_lacks["upgrade"] = "name the next version with --upgrade-to";
+  if (!system.promises_rollback) offer.rollback_lack = "no rollback is promised; add --rollback";
+  if (system.maelstrom) offer.large_values_lack = "Maelstrom's values are numbers";
+  if (described && described->client.largest_value == 0) offer.large_values_lack = "[client] has no largest-value";
   if (!given.contains("operation-timeout")) offer.client_timeout = config.operation_timeout;
   return offer;
 }

@@ -1,0 +1,162 @@
+#include "walk_planner.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+#include "history/base/amounts.hpp"
+#include "nemesis/fields.hpp"
+
+namespace faultline::campaign {
+
+using namespace stored_fields;
+
+namespace {
+
+std::vector<std::size_t> weighted_sizes(const SuiteOffer& offer) {
+  constexpr std::size_t most_nodes = 9;
+  std::vector<std::size_t> sizes(12, 3);
+  sizes.insert(sizes.end(), {5, 5, 4, 1});
+  std::erase_if(sizes, [&](std::size_t nodes) { return offer.size_lacks.contains(nodes); });
+  for (std::size_t nodes = 1; sizes.empty() && nodes <= most_nodes; ++nodes) {
+    if (!offer.size_lacks.contains(nodes)) sizes.push_back(nodes);
+  }
+  return sizes;
+}
+
+}  // namespace
+
+void WalkTally::merge(const WalkTally& other) {
+  walks += other.walks;
+  for (const auto& [name, count] : other.taken) taken[name] += count;
+  lacks.insert(other.lacks.begin(), other.lacks.end());
+}
+
+Value WalkTally::to_value() const {
+  std::vector<Value::Entry> counts;
+  for (const auto& [name, count] : taken) counts.emplace_back(name, count_value(count));
+  return Value::map({{"count", count_value(walks)},
+                     {"steps", Value::map(std::move(counts))},
+                     {"lacks", Value::map(std::vector<Value::Entry>(lacks.begin(), lacks.end()))}});
+}
+
+WalkTally WalkTally::from_value(const Value& value) {
+  WalkTally tally{as_count(value.get("count"))};
+  for (const auto& [name, count] : entries_in(value.get("steps"))) tally.taken[as_string(name)] = as_count(count);
+  for (const auto& [name, lack] : entries_in(value.get("lacks"))) tally.lacks[as_string(name)] = as_string(lack);
+  return tally;
+}
+
+WalkPlanner::WalkPlanner(SuiteOffer offer, WalkTally& tally)
+    : offer_(std::move(offer)), tally_(tally), sizes_(weighted_sizes(offer_)) {
+  if (!has_next()) return;
+  tally_.lacks.clear();
+  for (const suite::StepKind& kind : suite::step_kinds()) {
+    suite::Needs needs = suite::needs_of(kind);
+    needs.nodes = sizes_.front();
+    if (const std::string lack = lack_for(needs, offer_); !lack.empty()) tally_.lacks[std::string(kind.name)] = lack;
+  }
+  scripts_ = choose_variants({}).value();
+  std::erase_if(scripts_, [this](const ChosenVariant& one) {
+    // An inserted step could leave a script that changes members without a majority for good.
+    return !lack_for(one.needs, offer_).empty() || one.needs.stories > 1 || one.needs.groups.contains("membership");
+  });
+}
+
+bool WalkPlanner::has_next() const {
+  return offer_.lack.empty() && !sizes_.empty() && (tally_.walks > 0 || futile_runs_ < 2);
+}
+
+// Small batches and thresholds give a short story the most messages and snapshots.
+Options WalkPlanner::sample_settings(Rng& rng) const {
+  Options settings{{"nodes", std::to_string(rng.pick(sizes_))}, {"require-faults", "none"}};
+  for (const auto& [name, values] : offer_.parameters) {
+    const bool is_number = smallest_amount({values.begin() + 1, values.end()}).has_value();
+    settings["parameters." + name] = is_number ? value_at_turn(values, rng.chance(0.2) ? 1 : 0) : rng.pick(values);
+  }
+  if (!offer_.read_paths.empty()) settings["reads"] = rng.pick(offer_.read_paths);
+  return settings;
+}
+
+// The more runs fail, the more kinds of steps a cluster does without, so that a shallow bug does not end every run.
+suite::WalkSpace WalkPlanner::sample_space(const Options& settings, Rng& rng) const {
+  constexpr int largest_threshold = 130;
+  const double avoidance = 0.5 * static_cast<double>(failed_runs_) / static_cast<double>(runs_ + 2);
+  std::set<std::string> left_out;
+  for (const char* group : {"kill", "power", "disk", "membership", "transfer", "reads", "snapshots"}) {
+    if (rng.chance(avoidance)) left_out.insert(group);
+  }
+  if (left_out.contains("kill") || left_out.contains("power")) left_out.insert({"power", "slow-sync"});
+  suite::WalkSpace space{.steps = {}, .is_single_node = settings.at("nodes") == "1"};
+  for (const suite::StepKind& kind : suite::step_kinds()) {
+    suite::Needs needs = suite::needs_of(kind);
+    if (needs.reads) needs.groups.insert("reads");
+    if (needs.snapshot || needs.compaction) needs.groups.insert("snapshots");
+    if (!tally_.lacks.contains(std::string(kind.name)) &&
+        std::ranges::find_first_of(needs.groups, left_out) == needs.groups.end())
+      space.steps.insert(kind.name);
+  }
+  for (const auto& [name, text] : settings) {
+    int number = 0;
+    const bool is_number =
+        std::from_chars(text.data(), text.data() + text.size(), number).ptr == text.data() + text.size();
+    if (name != "nodes" && is_number && number > 0 && number <= largest_threshold) space.thresholds.push_back(number);
+  }
+  return space;
+}
+
+ComposedEpisode WalkPlanner::sample_episode(const suite::WalkSpace& space, std::size_t nodes, Rng& rng) {
+  ComposedEpisode episode{.seed = 1 + rng.below(9999)};
+  const ChosenVariant* script = scripts_.empty() || rng.chance(0.8) ? nullptr : &rng.pick(scripts_);
+  if (script != nullptr && script->needs.nodes == nodes) {
+    episode.test = script->test;
+    episode.variant = script->variant;
+    episode.walk = sampler_.sample_insertion(suite::script_of(episode).size());
+  } else {
+    episode.walk = sampler_.sample_walk();
+  }
+  if (const suite::Needs needs = suite::needs_of(episode).value(); needs.snapshot || needs.compaction)
+    episode.compaction = offer_.compaction;
+  if (space.steps.contains("restart-all") && rng.chance(0.25))
+    episode.restart = space.steps.contains("power-cycle-all") && rng.chance(0.5) ? ComposedEpisode::Restart::power
+                                                                                 : ComposedEpisode::Restart::kill;
+  return episode;
+}
+
+SuiteBatch WalkPlanner::next(std::uint64_t seed) {
+  constexpr int walks_of_a_cluster = 8, elections_for_a_walk = 60;
+  Rng rng = Rng(seed).fork("walks");
+  SuiteBatch batch{.cases = {}, .schedule = {.seed = seed, .decisions = {}}, .options = sample_settings(rng)};
+  const suite::WalkSpace space = sample_space(batch.options, rng);
+  sampler_.use(space, seed);
+  std::vector<ComposedEpisode>& walks = batch.schedule.episodes;
+  while (walks.size() < walks_of_a_cluster)
+    walks.push_back(sample_episode(space, std::stoul(batch.options.at("nodes")), rng));
+  // A member change suspends some rules of messages, and one that goes wrong ends the run.
+  std::ranges::stable_partition(
+      walks, [](const ComposedEpisode& walk) { return !suite::needs_of(walk).value().groups.contains("membership"); });
+  batch.schedule.election_time = elections_[batch.options];
+  batch.time_limit = walks_of_a_cluster *
+                     std::max<Duration>(elections_for_a_walk * batch.schedule.election_time, std::chrono::seconds(30));
+  return batch;
+}
+
+void WalkPlanner::learn(const SuiteBatch& batch, const SuiteRun& run) {
+  ++runs_;
+  if (!run.sightings.empty()) ++failed_runs_;
+  const std::uint64_t before = tally_.walks;
+  for (const composed::EpisodeRecord& record : run.episodes) {
+    if (!record.elections.empty()) elections_[batch.options] = record.elections.back();
+    if (!record.walk_steps.empty()) ++tally_.walks;
+    for (const auto& [index, time] : record.walk_steps)
+      ++tally_.taken[std::string(suite::parse_step(record.episode.walk[index]).value().kind->name)];
+  }
+  if (tally_.walks == before && !give_up_single_node(batch)) ++futile_runs_;
+}
+
+bool WalkPlanner::give_up_single_node(const SuiteBatch& batch) {
+  if (batch.options.at("nodes") != "1" || sizes_.front() == 1) return false;
+  std::erase(sizes_, 1);
+  return true;
+}
+
+}  // namespace faultline::campaign

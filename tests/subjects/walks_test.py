@@ -1,0 +1,29 @@
+"""Walks on a real server: a bug that no test of the suite is about is found, shrunk, and kept as a regression test."""
+import json
+
+from as_a_user import needs_root
+from rows_test import Rows
+
+
+@needs_root
+class Walks(Rows):
+    def walk(self, steps, options, code):
+        self.write('walk.json', json.dumps({'version': 2, 'episodes': [f'walk={steps}']}))
+        return self.sh(f'faultline run {self.built("handraft")} --schedule walk.json --time-limit 2m {options}', code)
+
+    def test_a_majority_needs_a_voter_that_has_not_heard_of_its_promotion(self):
+        steps = 'add-learner+isolate:spare+promote+progress-without:leader'
+        self.walk(steps, '', 0)
+        self.assertIn('served no write', self.walk(steps, '--set mistake=silent-learner', 1))
+
+    def test_the_others_elect_a_leader_while_one_file_call_is_held(self):
+        self.walk('hold-at:leader:2+write:leader:1+commit-without:leader+recover+each-leads', '', 0)
+        self.assertRegex(self.read('runs/latest/history.jsonl'), r'(?s)will be held.*commits a write.*That call of n. was')
+
+    def test_a_failing_walk_shrinks_to_its_steps_and_tells_whether_it_is_fixed(self):
+        self.walk('write:leader:6+pause:partner+start:partner+commit-without:other+wait:1+read+heal+each-leads', '--set mistake=local-reads', 1)
+        self.sh('faultline shrink runs/latest --faults --time-limit 100s --parallel 2', 1)
+        self.sh('faultline bundle runs/latest/shrunk --out finding && faultline replay finding --save regressions')
+        self.assertRegex(self.sh('cat regressions/*'), r'walk=commit-without:other\+read,')
+        self.sh('faultline replay regressions', 1)
+        self.sh('faultline replay regressions --set mistake=none')
