@@ -67,6 +67,7 @@ class LiveRun {
       if (name.starts_with("note on ")) console_.note(text);
       if (name == "server settings") console_.note(name + ": " + text);
     }
+    if (auto claimed = deployment_.claim(); !claimed) return claimed.error();
     if (auto planned = plan_for_listed_members(); !planned) return planned.error();
     const auto recovery = plan_recovery();
     if (!recovery) return recovery.error();

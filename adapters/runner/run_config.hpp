@@ -88,6 +88,7 @@ struct DeploymentConfig {
   bool allows_no_effect = false;  // of these, and of marks
   std::optional<Duration> quiet_for = {};
   std::optional<std::size_t> expected_voters = {};  // at the end; without it, no fewer than at the start
+  bool allows_quorum_loss = false;
 
   [[nodiscard]] bool acts() const { return !command.empty() || !actions.actions.empty(); }
 };

@@ -48,6 +48,7 @@ Result<void> check_deployment_pairs(const Settings& settings) {
       {"max-outage", {"endpoints"}},
       {"expect-voters", {"endpoints"}},
       {"quiet-for", {"command", "actions-file"}},
+      {"allow-quorum-loss", {"command", "actions-file"}},
       {"with", {"actions-file"}},
       {"dry-run", {"command", "actions-file"}},
       {"allow-no-effect", {"command", "actions-file", "mark"}}};
@@ -120,7 +121,8 @@ Result<runner::DeploymentConfig> settle_deployment(Settings& settings) {
   runner::DeploymentConfig deployment{.command = settings.text("command"),
                                       .max_outage = settings.optional_duration("max-outage"),
                                       .allows_no_effect = settings.flag("allow-no-effect"),
-                                      .quiet_for = settings.optional_duration("quiet-for")};
+                                      .quiet_for = settings.optional_duration("quiet-for"),
+                                      .allows_quorum_loss = settings.flag("allow-quorum-loss")};
   if (settings.given("expect-voters")) deployment.expected_voters = settings.number("expect-voters");
   if (deployment.quiet_for && *deployment.quiet_for < std::chrono::seconds(2))
     return Error::bad_input("--quiet-for must be at least 2s", "raise it: the members are sampled once a second");

@@ -320,7 +320,7 @@ Result<std::vector<live::RunningMember>> ClusterView::healthy_members() const {
 
 live::ClusterState ClusterView::state() const {
   using Contact = live::MemberState::Contact;
-  live::ClusterState state{.id = cluster_id_};
+  live::ClusterState state{.id = cluster_id_, .is_split = split_.has_value()};
   for (const Member& member : members_) {
     live::MemberState& seen = state.members.emplace_back(live::MemberState{.id = member.id,
                                                                            .name = member_name(member),

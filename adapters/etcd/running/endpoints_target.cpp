@@ -7,28 +7,17 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <condition_variable>
-#include <thread>
-
+#include "adapters/live/repeating.hpp"
 #include "cluster_view.hpp"
 #include "login.hpp"
 #include "member_comparison.hpp"
 #include "member_identity.hpp"
 #include "quota.hpp"
 #include "releases/release.hpp"
-#include "write_once_keys.hpp"
+#include "side_keys.hpp"
 
 namespace faultline::etcd {
 namespace {
-
-std::jthread repeat_every(Duration pause, std::function<void()> work) {
-  return std::jthread([pause, work = std::move(work)](const std::stop_token& stop) {
-    std::mutex mutex;
-    std::unique_lock lock(mutex);
-    std::condition_variable_any wakeup;
-    while (!wakeup.wait_for(lock, stop, pause, [&] { return stop.stop_requested(); })) work();
-  });
-}
 
 // Returns the endpoint for the clients of each node: its own, or while its member is removed, the voter with the fewest.
 std::vector<std::size_t> reassigned(std::vector<std::size_t> places, const std::vector<std::size_t>& homes,
@@ -59,11 +48,11 @@ class EndpointsTarget final : public live::RunningTarget {
     if (auto connected = cluster.connect(options_.ready_limit); !connected) return connected;
     begin_with(std::move(cluster));
     if (auto has_space = check_all_space(); !has_space) return has_space;
-    space_watch_ = repeat_every(std::chrono::milliseconds(500), [this] {
+    space_watch_ = live::repeat_every(std::chrono::milliseconds(500), [this] {
       if (const auto has_space = knows_a_quota() ? check_all_space() : Result<void>(); !has_space)
         gate_->stop(has_space.error());
     });
-    member_watch_ = repeat_every(std::chrono::seconds(1), [this] { refresh(); });
+    member_watch_ = live::repeat_every(std::chrono::seconds(1), [this] { refresh(); });
     is_up_ = true;
     return {};
   }
@@ -190,23 +179,18 @@ class EndpointsTarget final : public live::RunningTarget {
     return !have_members_differed_;
   }
 
-  std::optional<std::string> start_write_once_keys(double rate) override {
-    std::vector<WriteOnceKeys::Route> routes;
-    routes.reserve(nodes_.size());
-    for (const NodeName& node : nodes_) routes.emplace_back([this, node] { return endpoint_of(node).gateway; });
-    write_once_keys_ = std::make_unique<WriteOnceKeys>(side_prefix_ + "once/", std::move(routes), gate_, rate);
-    return side_prefix_;
+  // The lock's folder is named like that of a run, so remove_left_keys() removes it once it has stopped changing.
+  Result<live::KeyPlan> plan_keys() override {
+    has_side_keys_ = true;
+    return live::KeyPlan{.prefix = once_prefix_, .most_kept = 5000, .lock = "faultline/striking/lock"};
   }
 
-  std::optional<live::WriteAudit> audit_writes() override {
-    if (!write_once_keys_) return std::nullopt;
-    if (view()->split()) return live::WriteAudit{.why_unread = "the endpoints are in two clusters"};
-    return write_once_keys_->audit();
+  std::unique_ptr<live::KeyClient> open_keys(const NodeName& node) override {
+    return make_key_client([this, node] { return endpoint_of(node).gateway; }, gate_, once_prefix_);
   }
 
   Result<void> check_final_state(const std::function<bool()>& is_stopping) override {
     member_watch_ = {};
-    if (write_once_keys_) write_once_keys_->stop();
     compare_data("At the end of the run", is_stopping);
     if (!view()->split()) final_summary_ = comparison_.summary;
     return {};
@@ -223,7 +207,6 @@ class EndpointsTarget final : public live::RunningTarget {
   // Any node of each cluster will do.
   Result<void> tear_down() override {
     member_watch_.request_stop();
-    if (write_once_keys_) write_once_keys_->stop();
     space_watch_ = {};
     member_watch_ = {};
     if (!std::exchange(is_up_, false)) return {};
@@ -242,7 +225,7 @@ class EndpointsTarget final : public live::RunningTarget {
     if (errors.empty()) return {};
     return Error::environment(
         "the keys of this run remain in the cluster, because no node could delete them:" + errors.begin()->second,
-        "etcdctl del --prefix " + key_prefix_ + (write_once_keys_ ? "; etcdctl del --prefix " + side_prefix_ : ""));
+        "etcdctl del --prefix " + key_prefix_ + (has_side_keys_ ? "; etcdctl del --prefix " + side_prefix_ : ""));
   }
 
  private:
@@ -288,7 +271,7 @@ class EndpointsTarget final : public live::RunningTarget {
 
   Result<std::int64_t> delete_own_keys(const Gateway& gateway) const {
     auto deleted = delete_keys(gateway, key_prefix_, options_.ready_limit);
-    return deleted && write_once_keys_ ? delete_keys(gateway, side_prefix_, options_.ready_limit) : deleted;
+    return deleted && has_side_keys_ ? delete_keys(gateway, side_prefix_, options_.ready_limit) : deleted;
   }
 
   std::shared_ptr<const ClusterView> refresh() {
@@ -347,16 +330,16 @@ class EndpointsTarget final : public live::RunningTarget {
   std::vector<std::size_t> homes_;  // by node: its endpoint at the start
   // The keys beside those of the workload have a folder of their own, because `mvcc` reads and watches all of its folder.
   const std::string side_prefix_ = "faultline/" + live::fresh_run_id() + "/";
+  const std::string once_prefix_ = side_prefix_ + "once/";
   std::string final_summary_ = "not reached";
   std::atomic<bool> have_members_differed_ = false;
-  bool is_up_ = false, has_reported_split_ = false;
+  bool is_up_ = false, has_reported_split_ = false, has_side_keys_ = false;
   std::mutex refreshing_;
   mutable std::mutex mutex_;  // guards the next four
   live::ReplicaReport comparison_;
   std::shared_ptr<const ClusterView> view_;
   std::vector<std::size_t> places_;  // by node: the endpoint that has its clients
   std::set<std::string> versions_;
-  std::unique_ptr<WriteOnceKeys> write_once_keys_;
   std::jthread space_watch_, member_watch_;
 };
 

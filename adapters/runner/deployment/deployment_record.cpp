@@ -7,6 +7,7 @@
 
 #include "commands/shell.hpp"
 #include "history/base/phrases.hpp"
+#include "quorum.hpp"
 #include "reports/run/member_notes.hpp"
 #include "reports/words.hpp"
 
@@ -21,8 +22,11 @@ bool is_current(const live::ClusterState& state) {
 bool has_wrong_voters(const DeploymentConfig& config, const DeploymentRecord& record) {
   const bool was_refused = config.acts() && !record.operated.has_struck;
   if (!is_current(record.after) || record.was_cut_short || was_refused) return false;
-  if (config.expected_voters) return record.after.voters() != *config.expected_voters;
-  return record.after.voters() < record.before.voters();
+  if (const auto expected = config.expected_voters)
+    return record.after.voters() != *expected || record.after.started_voters() != *expected;
+  // Without a strike, nothing has waited for a new member to start.
+  if (record.operated.has_struck && has_new_unstarted_voter(record.before, record.after)) return true;
+  return record.after.started_voters() < record.before.started_voters();
 }
 
 // "3 → 2: m3 was removed"
@@ -110,12 +114,15 @@ Property quiet_property(const OperatorRecord& operated) {
 Property voters_property(const DeploymentConfig& config, const DeploymentRecord& record) {
   Property property = usual_property("voters");
   property.is_required = config.expected_voters.has_value();
-  const std::size_t expected = config.expected_voters.value_or(record.before.voters());
+  const std::size_t expected = config.expected_voters.value_or(record.before.started_voters());
   if (!is_current(record.after)) {
     property.lack = "the members could not be listed at the end";
-  } else if (has_wrong_voters(config, record) || record.after.voters() < expected) {
+  } else if (has_wrong_voters(config, record) || record.after.started_voters() < expected) {
     property.evidence = voters_text(record);
     property.lack = "the run ended early, with " + property.evidence;
+  } else if (record.after.started_voters() < record.after.voters()) {
+    property.lack =
+        fmt::format("only {} of {} voters have started", record.after.started_voters(), record.after.voters());
   } else {
     property.count = 1;
     property.evidence = fmt::format("{} of {} voters", record.after.voters(), expected);
@@ -128,13 +135,13 @@ Property voters_property(const DeploymentConfig& config, const DeploymentRecord&
   return property;
 }
 
-std::string lost_keys_text(const live::WriteAudit& writes) {
+std::string lost_keys_text(const WriteAudit& writes) {
   return fmt::format("{}{} of {} acknowledged keys, each written once, {} gone",
                      writes.is_lower_bound ? "At least " : "", reports::grouped(writes.lost),
                      reports::grouped(writes.acknowledged), writes.lost == 1 ? "is" : "are");
 }
 
-Property written_keys_property(const live::WriteAudit& writes) {
+Property written_keys_property(const WriteAudit& writes) {
   Property property = usual_property("durability");
   property.is_required = true;
   if (writes.lost > 0) {
@@ -176,6 +183,11 @@ SystemEvent voters_finding(const DeploymentConfig& config, const DeploymentRecor
       fmt::format("The cluster has {} instead of {} ({}). If that is intended, give --expect-voters {}.",
                   reports::counted(record.after.voters(), "voter"),
                   config.expected_voters.value_or(record.before.voters()), voters_text(record), record.after.voters());
+  if (const live::ClusterState& after = record.after; after.started_voters() < after.voters()) {
+    event.line =
+        fmt::format("Only {} of {} voters have started ({}), and the quorum is {}. Start the others, or remove them.",
+                    after.started_voters(), after.voters(), voters_text(record), after.voters() / 2 + 1);
+  }
   for (const auto& [moment, state] : {std::pair("before", &record.before), std::pair("after", &record.after)}) {
     for (const live::MemberState& member : state->members)
       event.log.push_back(
@@ -184,7 +196,7 @@ SystemEvent voters_finding(const DeploymentConfig& config, const DeploymentRecor
   return event;
 }
 
-SystemEvent lost_keys_finding(const live::WriteAudit& writes, Instant first_lost) {
+SystemEvent lost_keys_finding(const WriteAudit& writes, Instant first_lost) {
   const char* const explanation = writes.is_rollback ? ": the cluster went back to older data" : "";
   const Duration span = writes.last_lost - writes.first_lost;
   const std::string others = span > Duration() ? "They were written within " + to_text(span) + ", and other" : "Other";
@@ -216,6 +228,9 @@ std::vector<TestGoal> deployment_goals(const DeploymentRecord& record) {
     goals.push_back({TestGoal::Area::probe, gap.name, 1, 0, gap.reason,
                      gap.is_required ? TestGoal::Need::required : TestGoal::Need::noted});
   }
+  if (!record.why_unlocked.empty())
+    goals.push_back(
+        {TestGoal::Area::probe, "that no other run strikes", 1, 0, record.why_unlocked, TestGoal::Need::noted});
   return goals;
 }
 

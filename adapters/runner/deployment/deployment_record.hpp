@@ -3,6 +3,7 @@
 
 #include <faultline/properties.hpp>
 
+#include "keys/write_once_keys.hpp"
 #include "mark_effects.hpp"
 
 namespace faultline::runner {
@@ -26,12 +27,13 @@ struct DeploymentRecord {
   live::ClusterState before = {}, after = {};
   OperatorRecord operated = {};
   EffectEvidence effect = {};
-  std::optional<live::WriteAudit> writes = {};
+  std::optional<WriteAudit> writes = {};
   Instant first_lost_write = no_time, end = no_time;
   std::optional<Duration> longest_outage = {};  // only without --max-outage, whose check has a property of its own
   bool has_compared_members = false;
   std::vector<live::Unexamined> unexamined = {};
-  bool was_cut_short = false;  // by an interrupt, an error, or the end that Faultline put to the command
+  std::string why_unlocked = {};  // why other runs could not be kept from striking
+  bool was_cut_short = false;     // by an interrupt, an error, or the end that Faultline put to the command
 };
 
 std::vector<TestGoal> deployment_goals(const DeploymentRecord& record);

@@ -8,19 +8,47 @@
 
 namespace faultline::runner {
 
+bool DeploymentRun::expects_faults() const {
+  return config_.deployment.acts() || config_.deployment.max_outage || !config_.faults.marks.empty();
+}
+
+Result<void> DeploymentRun::claim() {
+  if (running_ == nullptr || !expects_faults()) return {};
+  const auto plan = running_->plan_keys();
+  if (plan) key_plan_ = plan.value();
+  if (!config_.deployment.acts()) return {};
+  if (!plan || plan.value().lock.empty()) {
+    record_.why_unlocked = plan ? "with [client] setup, each run has data of its own" : plan.error().message;
+    return {};
+  }
+  const auto open = [this](std::size_t node) { return running_->open_keys(running_->nodes()[node]); };
+  keys_.lock = std::make_unique<StrikeLock>(
+      StrikeLock::Options{.key = plan.value().lock, .open = open, .nodes = running_->nodes().size()});
+  bool has_explained = false;
+  for (const Stopwatch watch; interrupts() == 0;) {
+    if (const auto taken = keys_.lock->outcome(std::chrono::milliseconds(50))) return *taken;
+    if (const auto lost = running_->lost()) return *lost;
+    if (watch.elapsed() > std::chrono::seconds(5) && !std::exchange(has_explained, true))
+      console_.note(fmt::format("waiting for the key {}, which a killed run may have left", plan.value().lock));
+  }
+  return {};
+}
+
 void DeploymentRun::begin(Availability before, const std::filesystem::path& directory) {
   constexpr double most_keys_a_second = 50;
   if (running_ == nullptr) return;
   directory_ = directory;
   record_.before = running_->state();
   const bool needs_operator = config_.deployment.acts() || config_.deployment.max_outage;
-  if (!needs_operator && config_.faults.marks.empty()) return;
+  if (!expects_faults()) return;
   notes_members_ = true;
   const double rate = config_.rate > 0 ? std::min(config_.rate, most_keys_a_second) : most_keys_a_second;
-  if (const auto folder = running_->start_write_once_keys(rate))
+  if (key_plan_) {
+    keys_.written_once = std::make_unique<WriteOnceKeys>(*running_, *key_plan_, rate);
     console_.note(fmt::format("to count lost writes, it also creates {} keys a second under {}, and removes them", rate,
-                              *folder));
-  if (needs_operator) operator_ = std::make_unique<Operator>(config_, *running_, before, directory);
+                              key_plan_->prefix));
+  }
+  if (needs_operator) operator_ = std::make_unique<Operator>(config_, *running_, keys_, before, directory);
 }
 
 std::vector<Event> DeploymentRun::take_notes(Instant now) {
@@ -63,6 +91,8 @@ std::optional<OwnFault> DeploymentRun::own_fault() const {
 
 void DeploymentRun::finish() {
   if (operator_) record_.operated = operator_->finish(console_);
+  if (keys_.written_once) keys_.written_once->stop();
+  keys_.lock.reset();
 }
 
 void DeploymentRun::require_comparison_after_divergence() {
@@ -87,7 +117,7 @@ std::vector<SystemEvent> DeploymentRun::conclude(const History& history, Instant
     require_comparison_after_divergence();
     record_.has_compared_members = probes.has_compared_members;
     record_.was_cut_short = interrupts() > 0 || running_->lost() || record_.operated.has_unfinished_strike;
-    if (interrupts() < 2) record_.writes = running_->audit_writes();
+    if (keys_.written_once && interrupts() < 2) record_.writes = keys_.written_once->audit();
     if (record_.writes)
       record_.first_lost_write = Instant(std::max<Duration>(record_.writes->first_lost - run_began, {}));
   }

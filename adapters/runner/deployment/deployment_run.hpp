@@ -21,6 +21,9 @@ class DeploymentRun {
   DeploymentRun(const RunConfig& config, live::Target& target, Progress& console)
       : config_(config), running_(dynamic_cast<live::RunningTarget*>(&target)), console_(console) {}
 
+  // Keeps other runs from striking the cluster until finish(). This comes before the first probe, since a run that watched
+  // the strikes of another would blame the cluster for them.
+  Result<void> claim();
   // Called just before the workload begins. `before` is what the cluster served then.
   void begin(Availability before, const std::filesystem::path& directory);
   // Null unless an operator decides when the workload ends.
@@ -36,6 +39,7 @@ class DeploymentRun {
   std::vector<SystemEvent> conclude(const History& history, Instant now, ProbeRecord& probes);
 
  private:
+  [[nodiscard]] bool expects_faults() const;
   void require_comparison_after_divergence();
   void look_for_own_fault(const live::ClusterState& state, Instant now);
 
@@ -48,6 +52,8 @@ class DeploymentRun {
   std::optional<OwnFault> own_fault_;
   bool notes_members_ = false, has_workload_ended_ = false;
   Instant next_look_{};
+  std::optional<live::KeyPlan> key_plan_;
+  SideKeys keys_;
   std::unique_ptr<Operator> operator_;
 };
 

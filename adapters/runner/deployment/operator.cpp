@@ -14,6 +14,7 @@
 #include "commands/identity.hpp"
 #include "commands/terminal_loan.hpp"
 #include "history/base/phrases.hpp"
+#include "quorum.hpp"
 
 namespace faultline::runner {
 namespace {
@@ -66,10 +67,11 @@ TestGoal required_goal(std::string name, std::uint64_t attempts, std::string rea
 
 }  // namespace
 
-Operator::Operator(const RunConfig& config, live::RunningTarget& target, Availability before,
+Operator::Operator(const RunConfig& config, live::RunningTarget& target, const SideKeys& keys, Availability before,
                    const std::filesystem::path& directory)
     : config_(config),
       target_(target),
+      keys_(keys),
       directory_(directory),
       settling_(config, target, before),
       log_(directory / "nodes/command/output.log"),
@@ -141,17 +143,30 @@ bool Operator::is_ending() const { return is_ending_ || interrupts() > 0; }
 
 Result<void> Operator::check_that_it_can_pass(const std::string& moment) {
   if (shows_violation(history_so_far(), config_)) return Error::environment("the history already has a violation");
-  if (const auto writes = target_.audit_writes(); writes && writes->lost > 0)
+  if (keys_.written_once && keys_.written_once->audit().lost > 0)
     return Error::environment("acknowledged writes are lost");
   if (!target_.compare_data(moment, [] { return interrupts() > 0; })) return Error::environment("the members differ");
   for (const live::Unexamined& gap : target_.unexamined()) {
     if (gap.is_required)
       return Error::environment(fmt::format("{} cannot be tested: {}", gap.name, shown_line(gap.reason)));
   }
-  if (config_.deployment.expected_voters && target_.state().members.empty())
+  if (config_.deployment.expected_voters && !target_.state().is_listed())
     return Error::environment("--expect-voters needs the list of members, which cannot be read");
   if (is_ending()) return Error::environment("the run has a finding, or was stopped");
-  return {};
+  return check_that_it_may_strike();
+}
+
+Result<void> Operator::check_that_it_may_strike() {
+  if (keys_.lock && !settling_.wait_until([this] { return keys_.lock->is_held(); }, config_.system.recovery_limit))
+    return Error::environment("this run could not renew its lock, so another may be striking the cluster");
+  const DeploymentConfig& deployment = config_.deployment;
+  const live::ClusterState cluster = target_.state();
+  // The user of a single server, or of a command that resizes the cluster, knows the number of voters.
+  const bool is_resized = deployment.expected_voters.value_or(cluster.voters()) != cluster.voters();
+  const bool is_aware = !deployment.command.empty() && (cluster.members.size() == 1 || is_resized);
+  const auto spare = check_spare_voter(cluster);
+  if (spare || is_aware || deployment.allows_quorum_loss) return {};
+  return Error::environment(spare.error().message + "; --allow-quorum-loss accepts that");
 }
 
 bool Operator::await_quiet(Duration time, Duration time_left) {
@@ -346,6 +361,7 @@ Result<void> Operator::perform(const ClusterAction& action) {
   using On = ClusterAction::On;
   // The checks since the last listing may have taken minutes.
   if (auto listed = retry([this] { return list_healthy_members(); }); !listed) return listed;
+  if (auto allowed = check_that_it_may_strike(); !allowed) return allowed;
   Members candidates = members_;
   if (action.on == On::leader || action.on == On::follower) {
     if (std::ranges::none_of(members_, &live::RunningMember::leads))

@@ -13,14 +13,21 @@
 #include "adapters/platform/system.hpp"
 #include "commands/action_guard.hpp"
 #include "deployment_record.hpp"
+#include "keys/strike_lock.hpp"
 #include "settling.hpp"
 
 namespace faultline::runner {
 
+// Each is null if the target cannot support it.
+struct SideKeys {
+  std::unique_ptr<StrikeLock> lock;
+  std::unique_ptr<WriteOnceKeys> written_once;
+};
+
 class Operator {
  public:
   // The references outlive it. `before` is what the cluster served before the run.
-  Operator(const RunConfig& config, live::RunningTarget& target, Availability before,
+  Operator(const RunConfig& config, live::RunningTarget& target, const SideKeys& keys, Availability before,
            const std::filesystem::path& directory);
   ~Operator() { strike_no_more(); }
   Operator(const Operator&) = delete;
@@ -53,6 +60,7 @@ class Operator {
   [[nodiscard]] std::vector<std::string> member_ports() const;
   [[nodiscard]] bool is_ending() const;
   Result<void> check_that_it_can_pass(const std::string& moment);
+  Result<void> check_that_it_may_strike();
   bool await_quiet(Duration time, Duration time_left);
 
   void run_command();
@@ -75,6 +83,7 @@ class Operator {
 
   const RunConfig& config_;
   live::RunningTarget& target_;
+  const SideKeys& keys_;
   const std::filesystem::path directory_;
   Settling settling_;
   // These belong to its thread.

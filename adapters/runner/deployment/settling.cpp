@@ -4,6 +4,7 @@
 
 #include "adapters/platform/system.hpp"
 #include "nemesis/fields.hpp"
+#include "quorum.hpp"
 #include "reports/run/member_notes.hpp"
 
 namespace faultline::runner {
@@ -13,7 +14,7 @@ Settling::Settling(const RunConfig& config, live::RunningTarget& target, Availab
       target_(target),
       nodes_(target.nodes()),
       must_all_serve_(before.writes == Availability::Level::everywhere),
-      first_voters_(target.state().voters()) {}
+      first_(target.state()) {}
 
 void Settling::see(const Event& event) {
   if (event.process < 0 && event.f == reports::member_note_function) is_disturbed_ = true;
@@ -80,10 +81,11 @@ bool Settling::is_whole() const {
     return member.contact == Contact::silent ||
            (member.contact == Contact::no_endpoint && config_.system.access.follows_members);
   };
-  const std::size_t least_voters = config_.deployment.expected_voters.value_or(first_voters_);
+  const std::size_t least_voters = config_.deployment.expected_voters.value_or(first_.started_voters());
+  if (state.started_voters() < least_voters || has_new_unstarted_voter(first_, state)) return false;
   const std::scoped_lock lock(mutex_);
   const bool are_clients_served = failing_.empty() || !must_all_serve_ || is_cancelled_;
-  return are_clients_served && state.voters() >= least_voters && std::ranges::none_of(state.members, is_missing);
+  return are_clients_served && std::ranges::none_of(state.members, is_missing);
 }
 
 bool Settling::is_whole_now() {

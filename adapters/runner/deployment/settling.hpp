@@ -46,7 +46,7 @@ class Settling {
   live::RunningTarget& target_;
   const std::vector<NodeName> nodes_;
   const bool must_all_serve_;
-  const std::size_t first_voters_;
+  const live::ClusterState first_;
 
   mutable std::mutex mutex_;  // guards the next four lines
   std::set<NodeName> served_, ever_served_, failing_, ever_away_;

@@ -35,6 +35,32 @@ struct LeftKeys {
   std::vector<std::string> in_use;   // folders that changed meanwhile: their run goes on
 };
 
+struct KeyPlan {
+  std::string prefix;         // of the keys that are written once; the target removes them in the end
+  std::size_t most_kept = 0;  // as many of those as can be read back in a moment
+  std::string lock;           // the key that all runs share; empty if they cannot see each other's keys
+};
+
+// The value of each key that is written once.
+inline constexpr std::int64_t write_once_value = 1;
+
+// Reads and writes the keys that a run keeps beside those of its workload. Each request blocks for a few seconds at most.
+// A client stays in the thread that opened it.
+struct KeyClient {
+  using Names = std::set<std::string>;
+
+  virtual ~KeyClient() = default;
+  // Returns the revision of the write, or zero if the system has none. REQUIRES: the value is positive.
+  virtual Result<std::int64_t> put(const std::string& key, std::int64_t value) = 0;
+  // Returns zero for a missing key.
+  virtual Result<std::int64_t> get(const std::string& key) = 0;
+  virtual Result<void> remove(const std::string& key) = 0;
+
+  // These two concern the keys under KeyPlan::prefix. The first returns at least those of `wanted` that are there.
+  virtual Result<Names> find(const Names& wanted, const std::function<bool()>& is_stopping) = 0;
+  virtual Result<void> remove_before(const std::string& key, const std::function<bool()>& is_stopping) = 0;
+};
+
 struct RunningMember {
   NodeName name;
   std::string host;
@@ -63,20 +89,16 @@ struct ClusterState {
   std::vector<MemberState> members = {};
   // By node: what keeps Faultline from a member that may well be serving, such as a refused certificate, with the remedy.
   std::map<std::string, std::string> obstacles = {};
+  bool is_split = false;  // the endpoints lead to two clusters
 
+  [[nodiscard]] bool is_listed() const { return !members.empty(); }
+  // The quorum is a majority of these, whether they have started or not.
   [[nodiscard]] std::size_t voters() const {
+    return static_cast<std::size_t>(std::ranges::count(members, false, &MemberState::is_learner));
+  }
+  [[nodiscard]] std::size_t started_voters() const {
     return static_cast<std::size_t>(std::ranges::count_if(members, &MemberState::votes));
   }
-};
-
-// The result of reading back the keys that were written once.
-struct WriteAudit {
-  std::size_t acknowledged = 0, lost = 0;
-  std::chrono::steady_clock::time_point first_lost = {}, last_lost = {};  // when they were acknowledged
-  std::vector<std::string> examples = {};
-  bool is_rollback = false;     // the lost ones were the last before an interruption of service
-  bool is_lower_bound = false;  // the loss reaches back to keys that had been read and removed before
-  std::string why_unread = {};  // empty if a member answered
 };
 
 // A member, or a comparison of members, that a run has not covered.
@@ -109,10 +131,10 @@ class RunningTarget : public Target, public FaultPort {
   virtual bool compare_data(const std::string& /*moment*/, const std::function<bool()>& /*is_stopping*/) {
     return true;
   }
-  // Starts to write so many keys a second, each once, and returns their folder; nothing if the system cannot do that.
-  virtual std::optional<std::string> start_write_once_keys(double /*rate*/) { return std::nullopt; }
-  // Reads those keys back. Any thread; it may wait.
-  virtual std::optional<WriteAudit> audit_writes() { return std::nullopt; }
+  // Where the run may keep keys beside those of its workload. The error says why it cannot. It may wait.
+  virtual Result<KeyPlan> plan_keys() { return Error::environment("this target has no client for further keys"); }
+  // Any thread. REQUIRES: plan_keys() has succeeded.
+  virtual std::unique_ptr<KeyClient> open_keys(const NodeName& /*node*/) { return nullptr; }
 
   [[nodiscard]] std::vector<NodeName> nodes() const override = 0;
   Result<void> enter_client_network() final { return {}; }

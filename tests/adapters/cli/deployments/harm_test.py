@@ -54,6 +54,28 @@ class Harm(RunningEtcd):
             self.expect(f'rm -f strikes; {ACT} --time-limit 1m {options}', code, message)
             self.assertEqual(self.read('strikes'), '\n')
 
+    def test_real_nothing_is_struck_without_a_voter_to_spare_unless_that_is_asked_for(self) -> None:
+        self.write('own.toml', 'actions.a.run = "touch struck"')
+        self.sh('members replace 3 1; members ready 1')
+        run = f'{ONE} --cluster --allow-no-effect --time-limit 1s'
+        for strike in ('--actions-file own.toml --yes', '-- touch struck'):
+            self.expect(f'{run} {strike}', 2, 'no voter to spare: its quorum is 2 of 2.*--allow-quorum-loss')
+        self.sh(f'test ! -e struck; {run} --allow-quorum-loss --actions-file own.toml --yes; test -e struck')
+
+    def test_real_a_member_that_never_started_counts_for_the_quorum(self) -> None:
+        self.expect(f'{COMMAND} --recovers-within 5s -- members insist ctl 1 member add m4 --peer-urls http://127.0.0.14:2380', 1,
+                    'Only 3 of 4 voters have started')
+        self.expect(f'{COMMAND} -- touch struck', 2, 'its quorum is 3 of 4, with 3 serving')
+        self.sh('test ! -e struck')
+
+    def test_real_a_second_run_is_refused_until_the_first_has_died(self) -> None:
+        self.write('own.toml', '[actions.a]\nrun = "touch held"\nfor = "1h"\nundo = "rm held"')
+        self.sh(f'{ACT} --out first >said 2>&1 & echo $! >pid; until [ -e held ]; do sleep 0.1; kill -0 $!; done')
+        second = 'FAULTLINE_STATE=$PWD/elsewhere faultline run --endpoints m2:2379 --quiet-for 2s --allow-no-effect -- touch struck'
+        self.expect(second, 3, 'another run of faultline is striking')
+        self.sh(f'test ! -e struck; kill -9 $(cat pid); {second}; test -e struck')
+        self.assertEqual(self.sh('members ctl 1 get --prefix faultline/striking'), '')
+
     def test_real_a_twin_with_the_same_ids_or_another_member_is_not_struck(self) -> None:
         peer = 'http://127.0.0.14:2380'
         for number in (4, 5):
@@ -61,7 +83,7 @@ class Harm(RunningEtcd):
             self.sh(f'members ready {number}')
         self.assertEqual(self.sh('members ctl 4 member list').split()[0], self.sh('members ctl 5 member list').split()[0])
         self.write('own.toml', 'identify = "echo $at:$port; sleep 1000"\nparameters.at = ""\nactions.a.run = "touch struck"')
-        act = '--cluster --actions-file own.toml --yes --allow-no-effect --time-limit 1s'
+        act = '--cluster --actions-file own.toml --yes --allow-no-effect --allow-quorum-loss --time-limit 1s'
         self.expect(f'faultline run --endpoints m4:2379 {act} --with at=m5', 2, 'Nothing was struck.*another cluster')
         self.expect(f'{ONE} {act} --with at=m1', 2, 'did not confirm m2')
         self.sh(f'test ! -e struck; faultline run --endpoints m4:2379 {act} --with at=m4; test -e struck')

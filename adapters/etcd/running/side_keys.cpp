@@ -1,0 +1,110 @@
+#include "side_keys.hpp"
+
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/io_context.hpp>
+
+#include <charconv>
+
+#include "adapters/etcd/connection.hpp"
+#include "ask_object.hpp"
+#include "endpoint.hpp"
+#include "key_range.hpp"
+
+namespace faultline::etcd {
+namespace {
+
+constexpr Duration audit_limit = std::chrono::seconds(5);
+
+Result<std::vector<Json>> entries_of_range(const Result<Document>& reply) {
+  if (!reply) return reply.error();
+  const auto listed = list_field(reply.value().root(), "kvs");
+  if (!listed || !std::ranges::all_of(*listed, [](const Json& entry) { return entry.is_object(); }))
+    return Error::environment("its list of keys is malformed");
+  return *listed;
+}
+
+class EtcdKeyClient final : public live::KeyClient {
+ public:
+  EtcdKeyClient(std::function<Gateway()> route, std::shared_ptr<ClientGate> gate, std::string prefix)
+      : route_(std::move(route)), gate_(std::move(gate)), prefix_(std::move(prefix)) {}
+
+  // Only writes are frequent enough to keep their connection.
+  Result<std::int64_t> put(const std::string& key, std::int64_t value) override {
+    if (!gate_->ticket()) return Error::environment(ClientGate::closed_text);
+    const Gateway gateway = route_();
+    if (!connection_ || connection_->server().endpoint != gateway.endpoint || connection_->server().tls != gateway.tls)
+      connection_ = std::make_shared<Connection>(loop_.get_executor(), gateway, http::longest_single_reply);
+    const std::string body =
+        fmt::format(R"({{"key":"{}","value":"{}"}})", to_base64(key), to_base64(std::to_string(value)));
+    const Request request{"/v3/kv/put", body, true};
+    Exchange exchange;
+    boost::asio::co_spawn(loop_, Connection::ask(connection_, request, std::chrono::steady_clock::now() + probe_limit),
+                          [&](const std::exception_ptr&, Exchange done) {
+                            exchange = std::move(done);
+                            loop_.stop();
+                          });
+    loop_.restart();
+    loop_.run();
+    if (exchange.end != Exchange::End::replied) return Error::environment(exchange.error);
+    const auto object = exchange.reply.status == 200 ? parse_object(exchange.reply.body) : std::nullopt;
+    const auto header = object ? parse_header(object->root()) : std::nullopt;
+    if (!header || !header->revision) return Error::environment(describe(exchange.reply));
+    return *header->revision;
+  }
+
+  Result<std::int64_t> get(const std::string& key) override {
+    const auto reply = ask_object(route_(), {"/v3/kv/range", "{" + range_of(key) + "}"}, probe_limit);
+    const auto entries = entries_of_range(reply);
+    if (!entries) return entries.error();
+    std::int64_t value = 0;
+    for (const Json& entry : entries.value()) {
+      const std::string digits = bytes_field(entry, "value").value_or("");
+      if (bytes_field(entry, "key") == key) std::from_chars(digits.data(), digits.data() + digits.size(), value);
+    }
+    return value;
+  }
+
+  Result<void> remove(const std::string& key) override { return remove_range(key, key + '\0'); }
+
+  Result<Names> find(const Names&, const std::function<bool()>&) override {
+    Names names;
+    for (bool has_more = true; has_more;) {
+      const std::string range = range_of(prefix_, names.empty() ? "" : *names.rbegin() + '\0');
+      const auto page =
+          ask_object(route_(), {"/v3/kv/range", fmt::format(R"({{{},"keys_only":true}})", range)}, audit_limit);
+      const auto entries = entries_of_range(page);
+      if (!entries) return entries.error();
+      const std::size_t before = names.size();
+      for (const Json& entry : entries.value()) names.insert(bytes_field(entry, "key").value_or(""));
+      has_more = bool_field(page.value().root(), "more").value_or(false);
+      if (has_more && names.size() == before) return Error::environment("its pages of keys do not advance");
+    }
+    return names;
+  }
+
+  Result<void> remove_before(const std::string& key, const std::function<bool()>&) override {
+    return remove_range(prefix_, key);
+  }
+
+ private:
+  Result<void> remove_range(const std::string& first, const std::string& end) {
+    const std::string range = fmt::format(R"({{"key":"{}","range_end":"{}"}})", to_base64(first), to_base64(end));
+    const auto reply = ask_object(route_(), {"/v3/kv/deleterange", range, true}, audit_limit);
+    return reply ? Result<void>() : reply.error();
+  }
+
+  const std::function<Gateway()> route_;
+  const std::shared_ptr<ClientGate> gate_;
+  const std::string prefix_;
+  boost::asio::io_context loop_{1};
+  std::shared_ptr<Connection> connection_;
+};
+
+}  // namespace
+
+std::unique_ptr<live::KeyClient> make_key_client(std::function<Gateway()> route, std::shared_ptr<ClientGate> gate,
+                                                 std::string prefix) {
+  return std::make_unique<EtcdKeyClient>(std::move(route), std::move(gate), std::move(prefix));
+}
+
+}  // namespace faultline::etcd

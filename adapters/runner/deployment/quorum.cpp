@@ -1,0 +1,32 @@
+#include "quorum.hpp"
+
+#include <fmt/format.h>
+
+#include "history/base/phrases.hpp"
+
+namespace faultline::runner {
+
+Result<void> check_spare_voter(const live::ClusterState& cluster) {
+  if (!cluster.is_listed()) return {};
+  std::vector<std::string> others;
+  for (const live::MemberState& member : cluster.members) {
+    if (member.is_learner) {
+      others.push_back(member.name + " is a learner");
+    } else if (!member.has_started) {
+      others.push_back(member.name + " has not started");
+    } else if (member.contact == live::MemberState::Contact::silent) {
+      others.push_back(member.name + " does not serve");
+    }
+  }
+  const std::size_t serving = cluster.members.size() - others.size(), quorum = cluster.voters() / 2 + 1;
+  if (serving > quorum) return {};
+  return Error::environment(fmt::format("the cluster has no voter to spare: its quorum is {} of {}, with {} serving{}",
+                                        quorum, cluster.voters(), serving,
+                                        others.empty() ? "" : " (" + join(others, ", ") + ")"));
+}
+
+bool has_new_unstarted_voter(const live::ClusterState& before, const live::ClusterState& now) {
+  return now.voters() - now.started_voters() > before.voters() - before.started_voters();
+}
+
+}  // namespace faultline::runner

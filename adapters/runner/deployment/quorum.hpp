@@ -1,0 +1,14 @@
+// Whether a running cluster can lose a voter and keep its quorum. Pure.
+#pragma once
+
+#include <faultline/live/running_target.hpp>
+
+namespace faultline::runner {
+
+// The error has the count, and the members that are no help. A voter without an endpoint is taken to serve, if it has
+// ever started. A cluster that does not list its members passes.
+Result<void> check_spare_voter(const live::ClusterState& cluster);
+// Such a voter raises the quorum, and gives no vote.
+bool has_new_unstarted_voter(const live::ClusterState& before, const live::ClusterState& now);
+
+}  // namespace faultline::runner
