@@ -67,4 +67,8 @@ Result<live::Endpoint> resolve(const live::Endpoint& given) {
   return live::Endpoint{found.begin()->endpoint().address().to_string(), given.port};
 }
 
+bool is_local_host(const std::string& host) {
+  return host == "localhost" || host.starts_with("127.") || host == "::1" || host == "0.0.0.0" || host == "::";
+}
+
 }  // namespace faultline::http

@@ -20,5 +20,7 @@ Error bad_url(std::string_view url, std::string_view why);
 Result<Url> parse_url(std::string_view url, bool secure);
 // The address behind the host. Looks up names, and waits for that.
 Result<live::Endpoint> resolve(const live::Endpoint& given);
+// Whether it means the machine on which it is used.
+bool is_local_host(const std::string& host);
 
 }  // namespace faultline::http

@@ -21,6 +21,15 @@ bool is_of_a_run(std::string_view folder) {
 
 }  // namespace
 
+SystemEvent split_event(const std::array<NodeName, 2>& nodes, const std::array<std::string, 2>& ids) {
+  return {.kind = SystemEvent::Kind::diverged,
+          .nodes = {nodes[0], nodes[1]},
+          .what = "different cluster ids",
+          .line = fmt::format("{} has the cluster id {}, and {} has {}: they are two clusters", nodes[0], ids[0],
+                              nodes[1], ids[1]),
+          .detail = "A member that starts without its data may found a cluster of its own."};
+}
+
 RunningTarget::RunningTarget(EndpointsOptions options)
     : options_(std::move(options)),
       key_prefix_(fmt::format("{}{}/", all_runs, options_.run_id.empty() ? fresh_run_id() : options_.run_id)) {}

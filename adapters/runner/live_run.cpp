@@ -57,11 +57,10 @@ class LiveRun {
       console_.note(fmt::format("up to {} operations a second, on keys under {} alone, which are removed in the end{}",
                                 config_.rate, target_.describe().at("key prefix"),
                                 described && !described->client.has_setup ? " if the client supports `delete`" : ""));
-      if (compares_running_members() && !config_.system.access.skips_hashkv)
+      if (!described && compares_running_members() && !config_.system.access.skips_hashkv)
         console_.note(
             "the run ends with HashKV, which reads each member's whole database; --skip-hashkv leaves it out");
-      if (described && (described->node.status || !described->checks.empty()))
-        console_.note("[node] status and [cluster] check are not used with --endpoints");
+      if (described && !described->checks.empty()) console_.note("[cluster] check is not used with --endpoints");
     }
     for (const auto& [name, text] : target_.describe()) {
       if (name.starts_with("note on ")) console_.note(text);
@@ -133,7 +132,8 @@ class LiveRun {
   }
 
   Result<void> plan_for_listed_members() {
-    if (!config_.system.access.follows_members) return {};
+    const live::EndpointsOptions& access = config_.system.access;
+    if (running_ == nullptr || (!access.follows_members && target_.nodes().size() == access.urls.size())) return {};
     console_.note("members: " + join(target_.nodes(), ", "));
     auto workload = plan_workload(config_, target_.nodes().size());
     if (!workload) return workload.error();

@@ -1,6 +1,7 @@
 // DataRecord: the file in which a run notes what it creates in a running cluster; left_data.hpp has its format.
 //
-// An open record is locked, so that no healer removes the data of a run that still works. One thread at a time.
+// An open record is locked, so that no healer removes the data of a run that still works. One thread at a time,
+// but any number may call add_key().
 #pragma once
 
 #include <faultline/systems/target.hpp>

@@ -25,7 +25,8 @@ inline constexpr ReferenceRow finding_classes[] = {
     {"Nodes of a live run", "outage",
      "No write through any of the `--endpoints` succeeded for longer than `--max-outage`"},
     {"Nodes of a live run", "voters",
-     "A running etcd ends with fewer voters than it had, or with another number than `--expect-voters`"},
+     "A running cluster ends with fewer voters than it had, with a new one that never started, or with another number "
+     "than `--expect-voters`"},
     {"Nodes of a live run", "lost-write",
      "An acknowledged append, addition or new key is in no final read. Signature: `appends`, `additions` or `keys "
      "written once`"},

@@ -271,6 +271,7 @@ Result<runner::RunConfig> configure_system(Settings& settings, const Schedule* s
   if (auto usable = check_cold_keys(config, described); !usable) return usable.error();
   config.mvcc = mvcc.value();
   if (described) {
+    if (auto listed = check_member_list(settings, described->system); !listed) return listed.error();
     auto complete = systems::with_needs(described->system, where_nodes_are(settings, *described));
     if (!complete) return complete.error();
     system.description = std::move(complete).value();

@@ -33,9 +33,11 @@ Result<void> refuse_ignored_with_endpoints(const Settings& settings) {
   if (is_chosen(settings, "nodes") && settings.number("nodes") != settings.list("endpoints").size())
     return refuse("nodes", "name each node there, or add --cluster");
   if (settings.given("actions") && !settings.given("actions-file")) return refuse("actions", "add --actions-file");
-  for (const char* name : {"cluster", "skip-hashkv", "expect-voters"}) {
-    if (is_chosen(settings, name) && target_row(settings).facts.name != "etcd")
-      return Error::bad_input(fmt::format("--{} applies only to etcd", name), "remove it");
+  if (target_row(settings).facts.name == "etcd") return {};
+  if (is_chosen(settings, "skip-hashkv")) return Error::bad_input("--skip-hashkv applies only to etcd", "remove it");
+  for (const char* name : {"cluster", "expect-voters"}) {
+    if (is_chosen(settings, name) && !settings.is_described())
+      return Error::bad_input(fmt::format("--{} applies only to etcd and described systems", name), "remove it");
   }
   return {};
 }
@@ -134,6 +136,17 @@ Result<runner::DeploymentConfig> settle_deployment(Settings& settings) {
   if (!actions) return actions.error();
   deployment.actions = std::move(actions).value();
   return deployment;
+}
+
+Result<void> check_member_list(const Settings& settings, const systems::Description& system) {
+  if (system.node.status && !system.node.status->members.empty()) return {};
+  for (const char* name : {"cluster", "expect-voters"}) {
+    if (is_chosen(settings, name))
+      return Error::bad_input(
+          fmt::format("--{} needs the list of members", name),
+          fmt::format("add `id`, `members` and `voters` to [node] status in {}", system.file.string()));
+  }
+  return {};
 }
 
 std::string deployment_plan(const runner::RunConfig& config) {

@@ -9,6 +9,8 @@ namespace faultline::cli {
 // Refuses the options that would be ignored, and fills in the defaults that depend on the others. Afterwards the settings
 // have the command without its secrets.
 Result<runner::DeploymentConfig> settle_deployment(Settings& settings);
+// Bad input: an option needs the members, and the description does not list them.
+Result<void> check_member_list(const Settings& settings, const systems::Description& system);
 
 // What the command or the actions would execute. REQUIRES: config.deployment.acts().
 std::string deployment_plan(const runner::RunConfig& config);

@@ -16,10 +16,6 @@ std::string member_name(const Member& member) {
   return member.name.empty() ? fmt::format("{:x}", member.id) : escape_controls(clip(member.name, 60));
 }
 
-bool is_local_host(const std::string& host) {
-  return host == "localhost" || host.starts_with("127.") || host == "::1" || host == "0.0.0.0" || host == "::";
-}
-
 bool share_a_url(const std::vector<std::string>& some, const std::vector<std::string>& others) {
   return std::ranges::find_first_of(some, others) != some.end();
 }
@@ -42,11 +38,11 @@ bool ClusterView::is_served(const Member& member) const {
 
 bool ClusterView::is_forwarded(const ClusterEndpoint& endpoint) const {
   const Member* member = member_with(endpoint.status.member_id);
-  if (member == nullptr || member->client_urls.empty() || !is_local_host(endpoint.url.given.host)) return false;
+  if (member == nullptr || member->client_urls.empty() || !http::is_local_host(endpoint.url.given.host)) return false;
   return std::ranges::none_of(member->client_urls, [&](const std::string& text) {
     const auto url = http::parse_url(text, false);
     const auto address = url ? http::resolve(url.value().given) : url.error();
-    return address && address.value().port == endpoint.url.given.port && is_local_host(address.value().host);
+    return address && address.value().port == endpoint.url.given.port && http::is_local_host(address.value().host);
   });
 }
 
@@ -87,13 +83,9 @@ void ClusterView::compare_cluster_ids(ClusterEndpoint first, const ClusterEndpoi
   const auto identity = [](const ClusterEndpoint& one) {
     return fmt::format("{}: member {:x} of cluster {:x}", one.url.text, one.status.member_id, one.status.cluster_id);
   };
-  split_ = {.kind = SystemEvent::Kind::diverged,
-            .nodes = {first.name, second.name},
-            .what = "different cluster ids",
-            .line = fmt::format("{} has the cluster id {:x}, and {} has {:x}: they are two clusters", first.name,
-                                first.status.cluster_id, second.name, second.status.cluster_id),
-            .log = {identity(first), identity(second)},
-            .detail = "A member that starts without its data may found a cluster of its own."};
+  split_ = live::split_event({first.name, second.name}, {fmt::format("{:x}", first.status.cluster_id),
+                                                         fmt::format("{:x}", second.status.cluster_id)});
+  split_->log = {identity(first), identity(second)};
 }
 
 Result<ClusterEndpoint> ClusterView::find_endpoint_of(const Member& member, const ClusterEndpoint& serving) {
@@ -104,8 +96,8 @@ Result<ClusterEndpoint> ClusterView::find_endpoint_of(const Member& member, cons
     if (serving.url.is_secure && !endpoint.url.is_secure)
       return Error::environment(url + " would send your credentials without TLS");
     const auto address = http::resolve(serving.url.given);
-    const bool is_local = is_local_host(endpoint.url.given.host);
-    if (is_local && !(address && is_local_host(address.value().host)))
+    const bool is_local = http::is_local_host(endpoint.url.given.host);
+    if (is_local && !(address && http::is_local_host(address.value().host)))
       return Error::environment(url + " means this machine");
     if (auto reached = endpoint.reach(probe_limit); !reached) return reached.error();
     if (endpoint.status.cluster_id == cluster_id_ && endpoint.status.member_id == member.id) return made;
@@ -330,6 +322,7 @@ live::ClusterState ClusterView::state() const {
     for (const ClusterEndpoint& endpoint : endpoints_) {
       if (endpoint.status.member_id != member.id || seen.contact == Contact::serves) continue;
       seen.contact = endpoint.silence.empty() ? Contact::serves : Contact::silent;
+      seen.silence = endpoint.silence;
       seen.leads = endpoint.silence.empty() && endpoint.status.believes_it_leads();
       seen.release = escape_controls(clip(endpoint.status.version, 40));
       seen.database_bytes = endpoint.status.database_bytes;

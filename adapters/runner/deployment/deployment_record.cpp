@@ -16,7 +16,8 @@ namespace {
 
 // The list of a cluster in which no member serves is an old one.
 bool is_current(const live::ClusterState& state) {
-  return std::ranges::count(state.members, live::MemberState::Contact::serves, &live::MemberState::contact) > 0;
+  return state.is_listed() &&
+         std::ranges::count(state.members, live::MemberState::Contact::serves, &live::MemberState::contact) > 0;
 }
 
 bool has_wrong_voters(const DeploymentConfig& config, const DeploymentRecord& record) {
@@ -111,11 +112,23 @@ Property quiet_property(const OperatorRecord& operated) {
           .lack = operated.unrest};
 }
 
+// Only etcd, whose members have ids, says in its list whether a member has started.
+std::optional<NodeName> unseen_new_voter(const DeploymentRecord& record) {
+  for (const live::MemberState& member : record.after.members) {
+    const bool is_new = std::ranges::count(record.before.members, member.name, &live::MemberState::name) == 0;
+    if (is_new && member.id == 0 && member.votes() && member.contact == live::MemberState::Contact::no_endpoint)
+      return member.name;
+  }
+  return std::nullopt;
+}
+
 Property voters_property(const DeploymentConfig& config, const DeploymentRecord& record) {
   Property property = usual_property("voters");
   property.is_required = config.expected_voters.has_value();
   const std::size_t expected = config.expected_voters.value_or(record.before.started_voters());
-  if (!is_current(record.after)) {
+  if (!record.after.lacks.members.empty()) {
+    property.lack = record.after.lacks.members;
+  } else if (!is_current(record.after)) {
     property.lack = "the members could not be listed at the end";
   } else if (has_wrong_voters(config, record) || record.after.started_voters() < expected) {
     property.evidence = voters_text(record);
@@ -123,6 +136,11 @@ Property voters_property(const DeploymentConfig& config, const DeploymentRecord&
   } else if (record.after.started_voters() < record.after.voters()) {
     property.lack =
         fmt::format("only {} of {} voters have started", record.after.started_voters(), record.after.voters());
+  } else if (!record.after.lacks.voters.empty()) {
+    property.lack =
+        fmt::format("{} listed, but a member may be a learner; {}", record.after.voters(), record.after.lacks.voters);
+  } else if (const auto unseen = unseen_new_voter(record)) {
+    property.lack = fmt::format("the new voter {} was not seen to have started", *unseen);
   } else {
     property.count = 1;
     property.evidence = fmt::format("{} of {} voters", record.after.voters(), expected);
@@ -161,11 +179,13 @@ Property same_data_property(const DeploymentRecord& record) {
   Property property{
       .id = "replicas", .claim = "Members hold the same data", .lack = "they were not compared at the end"};
   const auto gap = std::ranges::find(record.unexamined, true, &live::Unexamined::hides_data);
-  if (gap != record.unexamined.end()) {
+  if (!record.after.lacks.comparison.empty()) {
+    property.lack = record.after.lacks.comparison;
+  } else if (gap != record.unexamined.end()) {
     property.lack = fmt::format("{} ({})", gap->name, gap->reason);
   } else if (record.has_compared_members) {
     property.count = 1;
-    property.evidence = record.operated.has_struck ? "before and after" : "at the end";
+    property.evidence = record.operated.has_compared_first ? "before and after" : "at the end";
   }
   return property;
 }
@@ -190,10 +210,24 @@ SystemEvent voters_finding(const DeploymentConfig& config, const DeploymentRecor
   }
   for (const auto& [moment, state] : {std::pair("before", &record.before), std::pair("after", &record.after)}) {
     for (const live::MemberState& member : state->members)
-      event.log.push_back(
-          fmt::format("{}: {}, member {:x}{}", moment, member.name, member.id, member.votes() ? "" : ", no vote"));
+      event.log.push_back(fmt::format("{}: {}{}{}", moment, member.name,
+                                      member.id == 0 ? "" : fmt::format(", member {:x}", member.id),
+                                      member.votes() ? "" : ", no vote"));
   }
   return event;
+}
+
+// The recovery check sees only nodes that have clients, and where only the leader serves, only that one.
+std::optional<SystemEvent> missing_members_finding(const DeploymentRecord& record, Duration limit) {
+  if (record.was_cut_short || !record.after.obstacles.empty()) return std::nullopt;
+  SystemEvent event{.kind = SystemEvent::Kind::stalled, .time = record.end, .what = "as a member", .waited = limit};
+  for (const live::MemberState& member : record.after.members) {
+    if (member.silence.empty() || std::ranges::count(record.operated.missing, member.name) == 0) continue;
+    event.nodes.push_back(member.name);
+    event.line = member.silence;
+    event.log.push_back(member.name + " status: " + member.silence);
+  }
+  return event.nodes.empty() ? std::nullopt : std::optional(event);
 }
 
 SystemEvent lost_keys_finding(const WriteAudit& writes, Instant first_lost) {
@@ -228,9 +262,16 @@ std::vector<TestGoal> deployment_goals(const DeploymentRecord& record) {
     goals.push_back({TestGoal::Area::probe, gap.name, 1, 0, gap.reason,
                      gap.is_required ? TestGoal::Need::required : TestGoal::Need::noted});
   }
-  if (!record.why_unlocked.empty())
-    goals.push_back(
-        {TestGoal::Area::probe, "that no other run strikes", 1, 0, record.why_unlocked, TestGoal::Need::noted});
+  const auto note = [&](const char* name, const std::string& lack) {
+    if (!lack.empty()) goals.push_back({TestGoal::Area::probe, name, 1, 0, lack, TestGoal::Need::noted});
+  };
+  note("a count of lost writes", record.why_uncounted);
+  if (!record.operated.has_struck) return goals;
+  note("that no other run strikes", record.why_unlocked);
+  note("that a voter was spare",
+       record.before.lacks.members.empty() ? record.before.lacks.voters : record.before.lacks.members);
+  note("the members' releases", record.after.lacks.releases);
+  note("the cluster's identity", record.after.lacks.identity);
   return goals;
 }
 
@@ -241,18 +282,22 @@ std::vector<Property> deployment_properties(const RunConfig& config, const Deplo
   if (deployment.acts()) list.push_back(command_property(deployment, record.operated));
   if (!record.effect.goals.empty()) list.push_back(effect_property(record));
   if (record.operated.has_struck) list.push_back(quiet_property(record.operated));
-  if (!record.before.members.empty() || deployment.expected_voters) list.push_back(voters_property(deployment, record));
+  const bool names_lacks = config.system.is_described && deployment.acts();
+  if (record.before.is_listed() || deployment.expected_voters || names_lacks)
+    list.push_back(voters_property(deployment, record));
   if (record.writes) list.push_back(written_keys_property(*record.writes));
-  if (record.after.members.size() > 1) list.push_back(same_data_property(record));
+  if (record.after.members.size() > 1 || (names_lacks && record.after.members.empty()))
+    list.push_back(same_data_property(record));
   if (record.longest_outage) list.push_back(unlimited_outage_property(*record.longest_outage));
   return list;
 }
 
-std::vector<SystemEvent> deployment_findings(const DeploymentConfig& config, const DeploymentRecord& record) {
+std::vector<SystemEvent> deployment_findings(const RunConfig& config, const DeploymentRecord& record) {
   std::vector<SystemEvent> events;
   if (record.writes && record.writes->lost > 0)
     events.push_back(lost_keys_finding(*record.writes, record.first_lost_write));
-  if (has_wrong_voters(config, record)) events.push_back(voters_finding(config, record));
+  if (has_wrong_voters(config.deployment, record)) events.push_back(voters_finding(config.deployment, record));
+  if (const auto missing = missing_members_finding(record, config.system.recovery_limit)) events.push_back(*missing);
   return events;
 }
 

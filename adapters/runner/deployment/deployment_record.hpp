@@ -12,12 +12,14 @@ struct OperatorRecord {
   std::vector<TestGoal> goals = {};  // one for the command, or for each action
   std::string refusal = {};          // why the next action was not begun
   bool has_struck = false;
-  std::size_t identified = 0;  // members
+  bool has_compared_first = false;  // all members agreed before the first strike
+  std::size_t identified = 0;       // members
   Duration command_time{};
   bool has_unfinished_strike = false;  // it was cut short without an undo, or its undo failed
   bool has_left_processes = false;
   std::optional<Duration> quiet_for = {};  // at the end
   std::string unrest = {};                 // why it was not quiet
+  std::vector<NodeName> missing = {};      // members that did not come back, although the clients were served
 };
 
 // "Nothing was struck, because …". REQUIRES: there is a refusal.
@@ -32,13 +34,14 @@ struct DeploymentRecord {
   std::optional<Duration> longest_outage = {};  // only without --max-outage, whose check has a property of its own
   bool has_compared_members = false;
   std::vector<live::Unexamined> unexamined = {};
-  std::string why_unlocked = {};  // why other runs could not be kept from striking
-  bool was_cut_short = false;     // by an interrupt, an error, or the end that Faultline put to the command
+  std::string why_uncounted = {};  // why no keys were written once
+  std::string why_unlocked = {};   // why other runs could not be kept from striking
+  bool was_cut_short = false;      // by an interrupt, an error, or the end that Faultline put to the command
 };
 
 std::vector<TestGoal> deployment_goals(const DeploymentRecord& record);
 std::vector<Property> deployment_properties(const RunConfig& config, const DeploymentRecord& record);
-// Missing voters and lost writes.
-std::vector<SystemEvent> deployment_findings(const DeploymentConfig& config, const DeploymentRecord& record);
+// Missing members and lost writes.
+std::vector<SystemEvent> deployment_findings(const RunConfig& config, const DeploymentRecord& record);
 
 }  // namespace faultline::runner

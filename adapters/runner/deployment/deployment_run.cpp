@@ -15,7 +15,15 @@ bool DeploymentRun::expects_faults() const {
 Result<void> DeploymentRun::claim() {
   if (running_ == nullptr || !expects_faults()) return {};
   const auto plan = running_->plan_keys();
-  if (plan) key_plan_ = plan.value();
+  const auto& described = config_.system.description;
+  const std::string& level = config_.check.consistency;
+  if (!plan) {
+    record_.why_uncounted = plan.error().message;
+  } else if (described && !(described->is_durable && (level.empty() || level == "linearizable"))) {
+    record_.why_uncounted = "the system does not promise that a read finds each acknowledged write";
+  } else {
+    key_plan_ = plan.value();
+  }
   if (!config_.deployment.acts()) return {};
   if (!plan || plan.value().lock.empty()) {
     record_.why_unlocked = plan ? "with [client] setup, each run has data of its own" : plan.error().message;
@@ -132,7 +140,7 @@ std::vector<SystemEvent> DeploymentRun::conclude(const History& history, Instant
   probes.effect = record_.effect.text;
   probes.of_deployment = deployment_goals(record_);
   probes.of_deployment_properties = deployment_properties(config_, record_);
-  std::vector<SystemEvent> events = deployment_findings(config_.deployment, record_);
+  std::vector<SystemEvent> events = deployment_findings(config_, record_);
   for (const SystemEvent& stall : system_events(history, SystemEvent::Kind::stalled)) {
     if (const auto explained = operator_ ? operator_->with_log(stall) : std::nullopt) events.push_back(*explained);
   }

@@ -15,15 +15,20 @@ std::string role_of_member(const live::MemberState& member) {
 std::string change_of_member(const live::MemberState& before, const live::MemberState& now) {
   if (!before.release.empty() && now.release != before.release) return "another release";
   if (before.is_learner && !now.is_learner) return now.name + " was promoted";
+  if (!before.is_learner && now.is_learner) return now.name + " lost its vote";
   if (now.urls != before.urls) return now.name + " changed its URL";
   if (now.database_bytes > 0 && now.database_bytes < before.database_bytes)
     return fmt::format("the database of {} shrank", now.name);
+  // Where only the leader serves, the clients do not notice that a follower restarts. etcd's members have ids, and all serve.
+  if (now.id == 0 && before.silence.empty() && !now.silence.empty()) return now.name + " was away";
+  if (before.term > 0 && now.term > before.term) return "a new term";
   return {};
 }
 
 // Behind a balancer, each sample shows only one of the members.
 void keep_last_contact(live::MemberState& member, const live::MemberState& before) {
   member.contact = before.contact;
+  member.term = before.term;
   member.leads = before.leads;
   member.release = before.release;
   member.database_bytes = before.database_bytes;
@@ -37,11 +42,11 @@ std::vector<reports::MemberNote> MemberChanges::see(live::ClusterState state) {
   const bool is_first = last_.members.empty(), is_other_cluster = !is_first && state.id != last_.id;
   std::vector<reports::MemberNote> notes;
   for (const live::MemberState& former : last_.members) {
-    if (std::ranges::count(state.members, former.id, &live::MemberState::id) == 0)
+    if (std::ranges::count(state.members, former.identity(), &live::MemberState::identity) == 0)
       notes.push_back({former.name, "removed", "", is_other_cluster ? "" : "member " + former.name + " was removed"});
   }
   for (live::MemberState& member : state.members) {
-    const auto before = std::ranges::find(last_.members, member.id, &live::MemberState::id);
+    const auto before = std::ranges::find(last_.members, member.identity(), &live::MemberState::identity);
     std::string change = is_first ? "" : "member " + member.name + " was added";
     if (before != last_.members.end()) {
       if (member.contact == live::MemberState::Contact::no_endpoint) keep_last_contact(member, *before);
@@ -50,6 +55,7 @@ std::vector<reports::MemberNote> MemberChanges::see(live::ClusterState state) {
     }
     if (is_other_cluster) change = "the cluster id changed";
     notes.push_back({member.name, role_of_member(member), member.release, change});
+    if (!state.lacks.roles.empty() && notes.back().role == "follower") notes.back().role = "node";
   }
   last_ = std::move(state);
   return notes;

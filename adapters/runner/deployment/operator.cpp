@@ -141,12 +141,26 @@ std::vector<std::string> Operator::member_ports() const {
 
 bool Operator::is_ending() const { return is_ending_ || interrupts() > 0; }
 
+Result<void> Operator::await_first_service() {
+  if (!settling_.await_service()) return Error::environment("not every member serves the clients");
+  settling_.pause(calm_time);
+  std::optional<std::string> absent;
+  const auto are_all_present = [&] {
+    absent = settling_.absent_member();
+    return !absent;
+  };
+  settling_.wait_until(are_all_present, config_.system.recovery_limit);
+  return absent ? Error::environment(shown_line(*absent)) : Result<void>();
+}
+
 Result<void> Operator::check_that_it_can_pass(const std::string& moment) {
   if (shows_violation(history_so_far(), config_)) return Error::environment("the history already has a violation");
   if (keys_.written_once && keys_.written_once->audit().lost > 0)
     return Error::environment("acknowledged writes are lost");
   if (!target_.compare_data(moment, [] { return interrupts() > 0; })) return Error::environment("the members differ");
-  for (const live::Unexamined& gap : target_.unexamined()) {
+  const std::vector<live::Unexamined> gaps = target_.unexamined();
+  if (!record_.has_struck) record_.has_compared_first = std::ranges::none_of(gaps, &live::Unexamined::hides_data);
+  for (const live::Unexamined& gap : gaps) {
     if (gap.is_required)
       return Error::environment(fmt::format("{} cannot be tested: {}", gap.name, shown_line(gap.reason)));
   }
@@ -173,6 +187,7 @@ bool Operator::await_quiet(Duration time, Duration time_left) {
   const Duration limit = std::max(time_left, time + config_.system.recovery_limit);
   const Settling::Outcome outcome = settling_.await_quiet(time, limit);
   record_.quiet_for = outcome == Settling::Outcome::quiet ? std::optional(time) : std::nullopt;
+  if (outcome == Settling::Outcome::unrecovered) record_.missing = settling_.unreported_absences();
   record_.unrest =
       outcome == Settling::Outcome::unrecovered
           ? "a member was still missing; --recovers-within sets how long to wait"
@@ -234,10 +249,8 @@ void Operator::await_background_processes() {
 }
 
 void Operator::run_command() {
-  const bool is_served = settling_.await_service();
-  settling_.pause(calm_time);
-  const Result<void> possible = is_served ? check_that_it_can_pass("Before the command")
-                                          : Error::environment("not every member served the clients");
+  Result<void> possible = await_first_service();
+  if (possible) possible = check_that_it_can_pass("Before the command");
   needs_history_ = false;
   if (!possible) {
     const std::string why = "not started, because " + possible.error().message;
@@ -364,8 +377,10 @@ Result<void> Operator::perform(const ClusterAction& action) {
   if (auto allowed = check_that_it_may_strike(); !allowed) return allowed;
   Members candidates = members_;
   if (action.on == On::leader || action.on == On::follower) {
-    if (std::ranges::none_of(members_, &live::RunningMember::leads))
-      return Error::environment("no member is known to lead");
+    if (std::ranges::none_of(members_, &live::RunningMember::leads)) {
+      const std::string remedy = target_.state().lacks.roles;
+      return Error::environment("no member is known to lead" + (remedy.empty() ? "" : "; " + remedy));
+    }
     std::erase_if(candidates, [&](const live::RunningMember& one) { return one.leads != (action.on == On::leader); });
   }
   if (candidates.empty()) return Error::environment("no member has that role");
@@ -396,9 +411,8 @@ bool Operator::perform_and_watch(const ClusterAction& action, TestGoal& goal) {
 Result<void> Operator::take_turns() {
   const std::vector<ClusterAction>& actions = config_.deployment.actions.actions;
   const Stopwatch watch;
-  if (!settling_.await_service())
-    return Error::environment("the cluster is not healthy: not every member serves the clients");
-  settling_.pause(calm_time);
+  if (const auto served = await_first_service(); !served)
+    return Error::environment("the cluster is not healthy: " + served.error().message);
   const std::size_t first = rng_.below(actions.size());
   for (std::size_t n = 0; !is_ending(); ++n) {
     if (auto health = await_health(); !health) return health;

@@ -18,7 +18,8 @@ Result<void> check_spare_voter(const live::ClusterState& cluster) {
       others.push_back(member.name + " does not serve");
     }
   }
-  const std::size_t serving = cluster.members.size() - others.size(), quorum = cluster.voters() / 2 + 1;
+  const std::size_t serving = std::min(cluster.members.size() - others.size(), cluster.voters());
+  const std::size_t quorum = cluster.voters() / 2 + 1;
   if (serving > quorum) return {};
   return Error::environment(fmt::format("the cluster has no voter to spare: its quorum is {} of {}, with {} serving{}",
                                         quorum, cluster.voters(), serving,

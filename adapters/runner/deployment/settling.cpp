@@ -25,6 +25,8 @@ void Settling::see(const Event& event) {
     term_ = term;
     is_disturbed_ = true;
   }
+  const NodeName answering = event.node().is_string() ? NodeName(event.node().as_text()) : node;
+  unanswered_.erase(answering);
   if (event.type == EventType::ok) {
     served_.insert(node);
     ever_served_.insert(node);
@@ -34,6 +36,9 @@ void Settling::see(const Event& event) {
   }
   // Where only the leader serves, a refusal by another node is no news.
   const reports::NodeTrouble trouble = reports::trouble_in(event.type, event.error());
+  const std::string error = stored_fields::as_string(event.error());
+  const bool has_timed_out = error.starts_with("timeout") || error.find("timed out") != std::string::npos;
+  if (trouble == reports::NodeTrouble::broken_connection || has_timed_out) unanswered_[answering] = error;
   const bool is_expected = trouble == reports::NodeTrouble::unavailable && !must_all_serve_;
   if (trouble == reports::NodeTrouble::no_sign || is_expected) return;
   if (trouble == reports::NodeTrouble::broken_connection && ever_away_.insert(node).second) since_last_went_away_ = {};
@@ -86,6 +91,28 @@ bool Settling::is_whole() const {
   const std::scoped_lock lock(mutex_);
   const bool are_clients_served = failing_.empty() || !must_all_serve_ || is_cancelled_;
   return are_clients_served && std::ranges::none_of(state.members, is_missing);
+}
+
+std::optional<std::string> Settling::absent_member() const {
+  const live::ClusterState state = target_.state();
+  for (const live::MemberState& member : state.members) {
+    if (!member.silence.empty()) return member.name + " does not serve: " + member.silence;
+  }
+  const std::scoped_lock lock(mutex_);
+  if (!state.members.empty() || unanswered_.empty()) return std::nullopt;
+  return unanswered_.begin()->first + " does not serve: " + unanswered_.begin()->second;
+}
+
+std::vector<NodeName> Settling::unreported_absences() const {
+  if (waited() > Duration() || is_cancelled_) return {};
+  const live::ClusterState state = target_.state();
+  const std::scoped_lock lock(mutex_);
+  if (must_all_serve_ && !failing_.empty()) return {};
+  std::vector<NodeName> names;
+  for (const live::MemberState& member : state.members) {
+    if (!member.silence.empty()) names.push_back(member.name);
+  }
+  return names;
 }
 
 bool Settling::is_whole_now() {

@@ -38,6 +38,10 @@ class Settling {
   [[nodiscard]] bool is_whole() const;
   // The same after asking the members, which takes a moment. It works also once the clients have stopped.
   [[nodiscard]] bool is_whole_now();
+  // A member that does not serve, and why. Without a status, that is a node whose last request got no answer.
+  [[nodiscard]] std::optional<std::string> absent_member() const;
+  // The members that do not serve, except those that the recovery check will report.
+  [[nodiscard]] std::vector<NodeName> unreported_absences() const;
   // How long its last wait for service took, if that was in vain.
   [[nodiscard]] Duration waited() const { return waited_; }
 
@@ -48,8 +52,9 @@ class Settling {
   const bool must_all_serve_;
   const live::ClusterState first_;
 
-  mutable std::mutex mutex_;  // guards the next four lines
+  mutable std::mutex mutex_;  // guards the next five lines
   std::set<NodeName> served_, ever_served_, failing_, ever_away_;
+  std::map<NodeName, std::string> unanswered_;  // with the error
   Stopwatch since_last_went_away_;
   bool has_written_ = false;
   std::uint64_t term_ = 0;

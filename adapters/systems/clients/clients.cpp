@@ -55,6 +55,11 @@ std::string settings_in(const Answer& answer) {
 
 }  // namespace
 
+ClientsOptions uninterrupted(ClientsOptions options) {
+  options.is_stopping = [] { return false; };
+  return options;
+}
+
 Desk::Pending Desk::begin(std::shared_ptr<Channel> channel, Question question, std::optional<Duration> limit) {
   auto pending = std::make_shared<std::optional<Answer>>();
   asio::co_spawn(loop_, channel->ask(std::move(question), Steady::now() + limit.value_or(options_.timeout)),
@@ -82,6 +87,11 @@ Result<std::string> run_beside(const Description& system, const Command& command
 Clients::~Clients() {
   std::error_code ignored;
   if (has_built_) std::filesystem::remove_all(options_.folder / "build", ignored);
+}
+
+void Clients::replace_options(ClientsOptions options) {
+  options_ = std::move(options);
+  servers_ = WriteServers(options_.nodes.size());
 }
 
 Result<void> Clients::build() {

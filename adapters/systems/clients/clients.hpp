@@ -43,7 +43,12 @@ struct ClientsOptions {
   bool stops_at_refusal = false;
   // Called before a key is first used that will have to be deleted.
   std::function<void(const std::string& key)> on_new_key = {};
+  // The member that the clients of a node reach, as cheap as `address`. Empty: it is always that node.
+  std::function<NodeName(const NodeName& node)> member_of = {};
 };
+
+// For requests that are still due after an interrupt.
+ClientsOptions uninterrupted(ClientsOptions options);
 
 // A loop for whoever waits for answers. It outlives the channels on it.
 class Desk {
@@ -75,6 +80,8 @@ class Clients {
 
   [[nodiscard]] const Description& system() const { return system_; }
   [[nodiscard]] const ClientsOptions& options() const { return options_; }
+  // For nodes that are known only once the cluster has answered. REQUIRES: no client has been opened.
+  void replace_options(ClientsOptions options);
 
   Result<void> build();
   // The request `setup`, if the client knows it, until some node takes it within the limit of readiness. Then asks
@@ -149,7 +156,7 @@ class Clients {
   [[nodiscard]] Error failure(const std::string& what, std::size_t worker, std::string remedy) const;
 
   const Description& system_;
-  const ClientsOptions options_;
+  ClientsOptions options_;
   const Deadline origin_ = std::chrono::steady_clock::now();
   std::map<std::size_t, std::weak_ptr<Pool>> pools_;
   Deadline last_start_;                         // when a program last began or finished starting, before the run

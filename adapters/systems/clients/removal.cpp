@@ -9,8 +9,7 @@ namespace {
 Answer send_all(const Clients& clients, const std::vector<Question>& questions) {
   constexpr std::size_t most_rounds = 3;
   constexpr auto longest_standstill = std::chrono::seconds(30);
-  ClientsOptions patient = clients.options();
-  patient.is_stopping = [] { return false; };
+  ClientsOptions patient = uninterrupted(clients.options());
   // The limit of an operation may be too short for a program to start.
   patient.timeout = std::max<Duration>(patient.timeout, std::chrono::seconds(5));
   Desk desk(patient);

@@ -97,7 +97,7 @@ class WriteServers {
   [[nodiscard]] std::optional<NodeName> leader() const;
 
  private:
-  const std::size_t nodes_;
+  std::size_t nodes_;
   std::vector<NodeName> serving_;  // those that served their last write, the latest last
   bool have_all_served_ = false;   // at one time; a node that is later left to serve alone is then no leader
 };

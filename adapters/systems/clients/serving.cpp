@@ -126,6 +126,8 @@ Error Clients::why_unserved(const Inquiry& inquiry, const Unserved& unserved) co
   std::string remedy = "answer a read of a missing key with `ok` and null (for HTTP, set `absent`)" + slow;
   if (!unserved.last.is_own && system_.client.requests().empty()) {
     remedy = "the client must answer each line of its input with one line, and flush it";
+  } else if (options_.stops_at_refusal && !unserved.last.location.empty()) {
+    remedy = "name every node in --endpoints, as the redirects do, or add --cluster";
   } else if (unserved.question.is_probe) {
     remedy = "check the client's access to the cluster" + slow;
   } else if (!unserved.write_answers.empty() && !unserved.has_written) {

@@ -61,15 +61,75 @@ Result<Value> metric_in(std::string_view text, const std::string& selector, bool
   return Error::environment("no " + selector);
 }
 
+// A step `*` makes a list of what the rest of the pointer finds in each item.
+std::optional<Value> pointed_at_each(const Value& json, const std::string& pointer) {
+  const std::size_t star = pointer.find("/*/");
+  if (auto plain = pointed_at(json, pointer); plain || star == std::string::npos) return plain;
+  auto items = star == 0 ? json : pointed_at(json, pointer.substr(0, star));
+  if (!items || items->is_null()) return items;
+  if (!items->is_list()) return std::nullopt;
+  std::vector<Value> found;
+  for (const Value& item : items->as_list())
+    found.push_back(pointed_at(item, pointer.substr(star + 2)).value_or(Value()));
+  return Value::list(std::move(found));
+}
+
 Result<Value> field_in(std::string_view answer, const Value& json, const StatusDescription& fields,
                        const std::string& field) {
   if (fields.has_metrics) return metric_in(answer, field, field == fields.role);
   if (fields.in_text.empty()) {
-    if (const auto value = pointed_at(json, field)) return *value;
+    if (const auto value = pointed_at_each(json, field)) return *value;
   } else if (const auto captured = fields.in_text.at(field).capture(answer)) {
     return Value(*captured);
   }
   return Error::environment("no " + field);
+}
+
+// The cluster chooses these words, and they reach reports and the requests to a client program.
+std::string reported_word(const Value& value) {
+  if (value.is_null()) return {};
+  std::string word = clip(value.is_string() ? std::string(value.as_text()) : to_json(value), 260);
+  std::erase_if(word, [](unsigned char c) { return c < ' ' || c == '"' || c == '\\'; });
+  return escape_controls(word);
+}
+
+// The items of a list, the keys of a table, or the words of a text.
+std::vector<std::string> reported_words(const Value& value) {
+  std::vector<std::string> words;
+  if (value.is_list()) {
+    std::ranges::transform(value.as_list(), std::back_inserter(words), reported_word);
+  } else if (value.is_map()) {
+    for (const auto& [name, item] : value.as_map()) words.push_back(reported_word(name));
+  } else {
+    std::string text = value.is_string() ? std::string(value.as_text()) : reported_word(value);
+    std::ranges::replace(text, ',', ' ');
+    for (const std::string& word : split(text, ' ')) words.push_back(reported_word(word));
+    std::erase(words, "");
+  }
+  return words;
+}
+
+// One entry for each member, from a table by name or a list in the same order. Empty if it is neither.
+std::vector<std::string> entries_for(const std::vector<ListedMember>& members, const Value& value) {
+  std::vector<std::string> entries;
+  if (value.is_map()) {
+    for (const ListedMember& member : members) entries.push_back(reported_word(value.get(member.name)));
+  } else if (reported_words(value).size() == members.size()) {
+    entries = reported_words(value);
+  }
+  return entries;
+}
+
+std::vector<std::string> voters_among(const std::vector<ListedMember>& members, const Value& value,
+                                      const std::string& voter) {
+  if (voter.empty()) return reported_words(value);
+  const std::vector<std::string> entries = entries_for(members, value);
+  std::vector<std::string> names;
+  for (std::size_t n = 0; n < entries.size(); ++n) {
+    // Many encoders leave out what is false.
+    if (entries[n] == voter || (entries[n].empty() && voter == "false")) names.push_back(members[n].name);
+  }
+  return names;
 }
 
 }  // namespace
@@ -109,6 +169,35 @@ Result<NodeStatus> status_in(std::string_view answer, const StatusDescription& f
   if (status.digest.size() > longest) status.digest = hexadecimal(sha256(status.digest));
   if (problem) return *problem;
   return status;
+}
+
+Result<MemberReport> member_report_in(std::string_view answer, const StatusDescription& fields) {
+  const auto status = status_in(answer, fields);
+  if (!status) return status.error();
+  const Value json = fields.has_metrics || !fields.in_text.empty() ? Value() : parse_json(answer).value();
+  const auto field = [&](const std::string& pointer) {
+    const auto value = pointer.empty() ? Value() : field_in(answer, json, fields, pointer);
+    return value ? value.value() : Value();
+  };
+  MemberReport report{.status = status.value(),
+                      .id = reported_word(field(fields.id)),
+                      .release = reported_word(field(fields.release)),
+                      .cluster = reported_word(field(fields.cluster))};
+  // Without `id`, the members may be anything that is equal for equal configurations, such as a hash.
+  const Value members = field(fields.members);
+  if (fields.has_metrics || (fields.id.empty() && !members.is_list())) return report;
+  for (const std::string& name : reported_words(members)) report.members.push_back({name});
+
+  const auto addresses = entries_for(report.members, field(fields.hosts.empty() ? fields.addresses : fields.hosts));
+  for (std::size_t n = 0; n < addresses.size(); ++n) report.members[n].address = addresses[n];
+  const std::vector<std::string> voters = voters_among(report.members, field(fields.voters), fields.voter);
+  const auto is_member = [&](const std::string& name) {
+    return std::ranges::count(report.members, name, &ListedMember::name) > 0;
+  };
+  report.knows_voters = !voters.empty() && std::ranges::all_of(voters, is_member);
+  for (ListedMember& member : report.members)
+    member.is_learner = report.knows_voters && std::ranges::count(voters, member.name) == 0;
+  return report;
 }
 
 }  // namespace faultline::systems

@@ -61,6 +61,8 @@ class Clients::Worker {
         !only_node_.empty() && invocation.extra.get(stays_field) == Value(true) && !may_stay(is_read);
     const bool stays = is_burst || is_forced || may_stay(is_read);
     NodeName node = stays ? only_node_ : next_node(is_read);
+    // By the time of the answer, the node may stand for another member.
+    const NodeName first_node = node, first_member = member_of(node);
     const Deadline asked = Steady::now();
     Answer answer;
     is_busy_ = true;
@@ -82,7 +84,8 @@ class Clients::Worker {
     if (!answer.pathless_location.empty()) answer.extra.emplace_back(pathless_location_field, answer.pathless_location);
     const auto server = all_.node_named(answer.served_by);
     const bool is_elsewhere = server && server != node;
-    answer.extra.emplace_back("node", is_elsewhere ? *server : answering_node(node));
+    const NodeName answering = is_elsewhere ? *server : answering_node(node);
+    answer.extra.emplace_back("node", answering == first_node ? first_member : member_of(answering));
     if (is_elsewhere && !answer.is_served()) answer.extra.emplace_back("via", node);
     if (!answer.is_own && !all_.system_.client.run.empty())
       answer.extra.emplace_back(silent_client_field, answer.is_starting ? client_is_starting : "no answer");
@@ -212,6 +215,10 @@ class Clients::Worker {
     if (all_.is_refusal(answer)) all_.is_refused_ = true;
     if (answer.type == EventType::info && !all_.system_.client.reconnects) link.channel.reset();
     co_return answer;
+  }
+
+  [[nodiscard]] NodeName member_of(const NodeName& node) const {
+    return all_.options_.member_of ? all_.options_.member_of(node) : node;
   }
 
   [[nodiscard]] bool has_logs() const { return all_.options_.workload.model == "log"; }

@@ -101,6 +101,17 @@ std::string read_text_field(Section& section, std::string_view key, StatusDescri
   return {};
 }
 
+void check_member_fields(Section& section, const StatusDescription& status) {
+  for (const char* key : {"voters", "addresses", "hosts"}) {
+    if (section.find(key) != nullptr && (status.id.empty() || status.members.empty()))
+      section.complain(key, fmt::format(R"({} needs `id` and `members`, as id = "/id", members = "/members")", key));
+  }
+  if (!status.addresses.empty() && !status.hosts.empty())
+    section.complain("hosts", "give only one of `addresses` and `hosts`");
+  if (!status.voter.empty() && status.voters.empty())
+    section.complain("voter", R"(voter needs `voters`, as voters = "/servers/*/suffrage")");
+}
+
 Mapping read_mapping(Section section, const std::string& f, const Texts& headers, const Allowed& of_cluster,
                      const ReplyPatterns& replies) {
   Allowed allowed = of_operation(f, of_cluster);
@@ -245,7 +256,13 @@ StatusDescription read_status(Section& section, const ProbeScope& scope) {
                                      {"applied", &status.applied},
                                      {"digest", &status.digest},
                                      {"members", &status.members},
-                                     {"snapshot", &status.snapshot}}) {
+                                     {"snapshot", &status.snapshot},
+                                     {"id", &status.id},
+                                     {"voters", &status.voters},
+                                     {"addresses", &status.addresses},
+                                     {"hosts", &status.hosts},
+                                     {"release", &status.release},
+                                     {"cluster", &status.cluster}}) {
     if (section.find(key) == nullptr) continue;
     has_field = true;
     *pointer = is_text ? read_text_field(section, key, status) : section.text(key);
@@ -254,6 +271,9 @@ StatusDescription read_status(Section& section, const ProbeScope& scope) {
     if (!is_text && !status.has_metrics && !pointer->starts_with('/'))
       section.complain(key, fmt::format(R"({0} is a JSON pointer, as "/{0}")", key));
   }
+  if (const Value voter = section.value("voter", {}); !voter.is_null())
+    status.voter = voter.is_string() ? std::string(voter.as_text()) : to_json(voter);
+  check_member_fields(section, status);
   if (!has_field) section.complain("role", R"(status needs a field to read, as role = "/role" or term = "/term")");
   return status;
 }

@@ -39,6 +39,8 @@ Result<std::string> exchange_text(const live::Endpoint& port, const std::string&
   return reply;
 }
 
+}  // namespace
+
 Question question_of(const Probe& probe, const Texts& values) {
   return {.f = probe.client, .value = filled_value(probe.value, values), .is_probe = true};
 }
@@ -57,7 +59,19 @@ Result<void> says_it(const Result<std::string>& said, const Probe& probe, const 
   return Error::environment("it says: " + escape_controls(clip(live::mask_secrets(said.value()), 200)));
 }
 
-}  // namespace
+Result<std::string> answer_of_server(const Probe& probe, const http::Server& server, const Texts& values,
+                                     Duration limit) {
+  if (!probe.http)
+    return exchange_text(server.endpoint, filled(probe.send, values),
+                         probe.says.empty() ? "\n" : filled(probe.says, values), limit);
+  const HttpRequest request = request_of(*probe.http, {}, values);
+  auto reply = http::call(server, request.bytes(http::host_header(server)), limit);
+  if (!reply) return reply.error();
+  if (reply.value().status / 100 != 2)
+    return Error::environment(fmt::format("HTTP {} for {} {}", reply.value().status, request.method,
+                                          escape_controls(request.path.substr(0, request.path.find('?')))));
+  return std::move(reply.value().body);
+}
 
 Result<std::string> Prober::run(const Command& command, const Texts& values, Duration limit) const {
   return run_beside(clients_.system(), layout_.words_of(command, values), limit, clients_.options().is_stopping);
@@ -66,17 +80,7 @@ Result<std::string> Prober::run(const Command& command, const Texts& values, Dur
 Result<std::string> Prober::answer_without_client(const Probe& probe, const live::NodePlace& node, const Texts& values,
                                                   Duration limit) const {
   if (!probe.run.empty()) return run(probe.run, values, limit);
-  const live::Endpoint port = layout_.port_of(node, probe.port);
-  if (!probe.http)
-    return exchange_text(port, filled(probe.send, values), probe.says.empty() ? "\n" : filled(probe.says, values),
-                         limit);
-  const HttpRequest request = request_of(*probe.http, {}, values);
-  auto reply = http::call({port}, request.bytes(port.to_string()), limit);
-  if (!reply) return reply.error();
-  if (reply.value().status / 100 != 2)
-    return Error::environment(fmt::format("HTTP {} for {} {}", reply.value().status, request.method,
-                                          escape_controls(request.path.substr(0, request.path.find('?')))));
-  return std::move(reply.value().body);
+  return answer_of_server(probe, {layout_.port_of(node, probe.port)}, values, limit);
 }
 
 Result<std::string> Prober::answer_to(const Probe& probe, const live::NodePlace& node, Duration limit) {

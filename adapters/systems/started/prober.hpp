@@ -8,6 +8,14 @@
 
 namespace faultline::systems {
 
+// These parts of a probe need no started cluster. The first sends its `http` or `send`, and the next two are for its `client`.
+Result<std::string> answer_of_server(const Probe& probe, const http::Server& server, const Texts& values,
+                                     Duration limit);
+Question question_of(const Probe& probe, const Texts& values);
+Result<std::string> text_in(const Answer& answer, const Probe& probe);
+// Whether the answer has what the probe `says` and `matches`.
+Result<void> says_it(const Result<std::string>& said, const Probe& probe, const Texts& values);
+
 class Prober {
  public:
   // Both outlive it.

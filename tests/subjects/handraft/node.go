@@ -261,20 +261,30 @@ func (n *Node) commitTo(index int) {
 }
 
 type Status struct {
-	Role      Role     `json:"role"`
-	Term      int      `json:"term"`
-	Leader    string   `json:"leader"`
-	Commit    int      `json:"commit"`
-	Applied   int      `json:"applied"`
-	Last      int      `json:"last"`
-	Digest    string   `json:"digest"`
-	Members   []string `json:"members"`
-	Compacted int      `json:"compacted"`
+	Role      Role              `json:"role"`
+	Term      int               `json:"term"`
+	Leader    string            `json:"leader"`
+	Commit    int               `json:"commit"`
+	Applied   int               `json:"applied"`
+	Last      int               `json:"last"`
+	Digest    string            `json:"digest"`
+	Members   []string          `json:"members"`
+	Compacted int               `json:"compacted"`
+	Name      string            `json:"name"`
+	Voters    []string          `json:"voters"`
+	Peers     map[string]string `json:"peers"`
 }
 
 func (n *Node) Status() Status {
 	n.Mu.Lock()
 	defer n.Mu.Unlock()
+	voters, peers := []string{}, map[string]string{}
+	for _, m := range n.config.Members {
+		peers[m.Name] = m.Addr
+		if !m.Learner {
+			voters = append(voters, m.Name)
+		}
+	}
 	return Status{n.role, n.term, n.leader.Name, n.commit, n.applied, n.log.last(),
-		fmt.Sprintf("%016x", n.kv.digest), n.config.names(), n.log.base.Index}
+		fmt.Sprintf("%016x", n.kv.digest), n.config.names(), n.log.base.Index, n.Self.Name, voters, peers}
 }

@@ -5,6 +5,8 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
+#include <set>
 
 #include <faultline/live/certificates.hpp>
 #include <faultline/live/target.hpp>
@@ -71,7 +73,7 @@ struct RunningMember {
 struct MemberState {
   enum class Contact : std::uint8_t { no_endpoint, silent, serves };
 
-  std::uint64_t id = 0;
+  std::uint64_t id = 0;  // zero if the name identifies it
   std::string name, urls = {};
   bool is_learner = false;
   bool has_started = true;  // a member is listed from the moment at which it is added
@@ -80,8 +82,19 @@ struct MemberState {
   bool leads = false;
   std::string release = {};
   std::int64_t database_bytes = 0;
+  std::int64_t term = 0;     // zero if the answers to the clients have it, or nothing has
+  std::string silence = {};  // why it does not serve
 
+  [[nodiscard]] std::string identity() const { return id == 0 ? name : std::to_string(id); }
   [[nodiscard]] bool votes() const { return has_started && !is_learner; }
+};
+
+// What a description does not show of its cluster, each with the remedy. An empty text means that it is shown.
+struct ClusterLacks {
+  std::string roles = {};
+  std::string members = {};  // the endpoints then stand for the members
+  std::string voters = {};   // every member then counts as a voter
+  std::string releases = {}, identity = {}, comparison = {};
 };
 
 struct ClusterState {
@@ -89,15 +102,17 @@ struct ClusterState {
   std::vector<MemberState> members = {};
   // By node: what keeps Faultline from a member that may well be serving, such as a refused certificate, with the remedy.
   std::map<std::string, std::string> obstacles = {};
-  bool is_split = false;  // the endpoints lead to two clusters
+  bool is_split = false;               // the endpoints lead to two clusters
+  std::size_t most_voters = SIZE_MAX;  // as the list has it, if that cannot be matched with the endpoints
+  ClusterLacks lacks = {};
 
-  [[nodiscard]] bool is_listed() const { return !members.empty(); }
+  [[nodiscard]] bool is_listed() const { return !members.empty() && lacks.members.empty(); }
   // The quorum is a majority of these, whether they have started or not.
   [[nodiscard]] std::size_t voters() const {
-    return static_cast<std::size_t>(std::ranges::count(members, false, &MemberState::is_learner));
+    return std::min<std::size_t>(std::ranges::count(members, false, &MemberState::is_learner), most_voters);
   }
   [[nodiscard]] std::size_t started_voters() const {
-    return static_cast<std::size_t>(std::ranges::count_if(members, &MemberState::votes));
+    return std::min<std::size_t>(std::ranges::count_if(members, &MemberState::votes), most_voters);
   }
 };
 
@@ -107,6 +122,9 @@ struct Unexamined {
   bool is_required = false;
   bool hides_data = true;  // the members could differ there
 };
+
+// The finding that two nodes have different cluster ids.
+SystemEvent split_event(const std::array<NodeName, 2>& nodes, const std::array<std::string, 2>& ids);
 
 // The key in Target::describe() of what has changed in the identity of the cluster or its members, if anything has.
 inline constexpr const char* identity_change_key = "identity";

@@ -68,6 +68,9 @@ struct StatusDescription {
   bool has_metrics = false;  // the answer is in Prometheus's text format, and the fields name metrics
   std::map<std::string, live::LinePattern> in_text =
       {};  // for an answer in plain text: the fields, which are patterns, compiled
+  // These fields are read only from a cluster that is already running.
+  std::string id = {}, voters = {}, addresses = {}, hosts = {}, release = {}, cluster = {};
+  std::string voter = {};  // not empty: `voters` has an entry for each member, and this is a voter's
 };
 
 // How a daemon is prepared and started. It may differ between nodes.
