@@ -187,13 +187,19 @@ std::string node_headline(const Finding& finding) {
     const RaftRuleInfo* rule = find_raft_rule(finding.signature.substr(0, finding.signature.find(',')));
     return fmt::format("✗ {}", rule != nullptr ? rule->title : "Raft rule broken");
   }
-  constexpr std::pair<std::string_view, const char*> headlines[] = {
-      {"crashed", "✗ Node crashed"},        {"no-restart", "✗ Node did not restart"},
-      {"logged", "✗ Fatal error in a log"}, {"lost-write", "✗ Writes were lost"},
-      {"diverged", "✗ Replicas diverged"},  {"invariant", "✗ Raft invariant broken"},
-      {"asserted", "✗ Assertion failed"},   {"stalled", "✗ Did not recover"},
-      {"revision", "✗ Revisions conflict"}, {"no-failover", "✗ No failover"},
-      {"outage", "✗ Outage too long"},      {"voters", "✗ Wrong number of voters"}};
+  constexpr std::pair<std::string_view, const char*> headlines[] = {{"crashed", "✗ Node crashed"},
+                                                                    {"no-restart", "✗ Node did not restart"},
+                                                                    {"logged", "✗ Fatal error in a log"},
+                                                                    {"lost-write", "✗ Writes were lost"},
+                                                                    {"diverged", "✗ Replicas diverged"},
+                                                                    {"invariant", "✗ Raft invariant broken"},
+                                                                    {"asserted", "✗ Assertion failed"},
+                                                                    {"stalled", "✗ Did not recover"},
+                                                                    {"revision", "✗ Revisions conflict"},
+                                                                    {"no-failover", "✗ No failover"},
+                                                                    {"outage", "✗ Outage too long"},
+                                                                    {"voters", "✗ Wrong number of voters"},
+                                                                    {"crash-loop", "✗ Member in a crash loop"}};
   const auto found = std::ranges::find(headlines, finding.detector, [](const auto& row) { return row.first; });
   return found != std::end(headlines) ? found->second : "✗ " + capitalised(outside(finding.detector));
 }
@@ -212,6 +218,7 @@ std::string evidence_title(const Finding& finding) {
   if (finding.detector == broken_rule_class) return "The message";
   if (finding.detector == "stalled") return "Last answer to each probe";
   if (finding.detector == "voters") return "The members before and after";
+  if (finding.detector == "crash-loop") return "When it was found down";
   if (finding.detector == "outage") return "The longest outage of each member";
   if (finding.detector == "no-failover") return "Last answer to a write";
   if (finding.detector == "lost-write") return "The first lost " + outside(finding.signature);

@@ -89,6 +89,7 @@ struct DeploymentConfig {
   std::optional<Duration> quiet_for = {};
   std::optional<std::size_t> expected_voters = {};  // at the end; without it, no fewer than at the start
   bool allows_quorum_loss = false;
+  bool is_repair = false;  // the command may start while members are down or differ
 
   [[nodiscard]] bool acts() const { return !command.empty() || !actions.actions.empty(); }
 };

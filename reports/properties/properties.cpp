@@ -42,6 +42,7 @@ constexpr auto properties_of_classes = std::to_array<PropertyWord>({
     {"no-failover", "failover"},
     {"stalled", "recovery"},
     {"no-restart", "recovery"},
+    {"crash-loop", "quiet"},
     {"crashed", "crashes"},
     {"logged", "crashes"},
     {"diverged", "replicas"},

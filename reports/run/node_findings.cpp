@@ -82,6 +82,8 @@ Finding stall_finding(const SystemEvent& event) {
     return {.detector = "outage", .sentence = reports::outside(event.line, 600), .signature = "writes"};
   if (event.what == "voters")
     return {.detector = "voters", .sentence = reports::outside(event.line, 600), .signature = "count"};
+  if (event.what == "crash-loop")
+    return {.detector = "crash-loop", .sentence = reports::outside(event.line, 600), .signature = "restarts"};
   if (event.what == "failover")
     return {.detector = "no-failover", .sentence = reports::outside(event.line, 600), .signature = "writes"};
   const std::string what = reports::outside(event.what);

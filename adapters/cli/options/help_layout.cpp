@@ -25,7 +25,7 @@ HelpLayout run_layout() {
        {"Faults as in a hunt", "preset without episode episodes election-time recovery-time experience aim landmarks"},
        {"A cluster that is already running",
         "endpoints cluster cacert user command actions-file with dry-run max-outage quiet-for expect-voters "
-        "allow-quorum-loss allow-no-effect"},
+        "repair allow-quorum-loss allow-no-effect"},
        {"Checking",
         "consistency messages model-program recovers-within fails-over-within skip-hashkv keep-going check-time-limit "
         "memory-limit threads"}}};

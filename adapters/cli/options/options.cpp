@@ -208,6 +208,8 @@ std::vector<OptionSpec> run_options() {
        "watch until the cluster has been quiet for this long (default: 15s after a command, 2s after each action)", ""},
       {"expect-voters", number, "N", "",
        "with --endpoints: number of voters at the end (default: no fewer than at the start)", ""},
+      {"repair", flag, "", "", "start the command although a member is down or differs; all must be sound afterwards",
+       ""},
       {"allow-quorum-loss", flag, "", "", "start the command or the actions although the cluster has no voter to spare",
        ""},
       {"allow-no-effect", flag, "", "", "pass although the command, an action or the marks had no visible effect", ""},

@@ -27,6 +27,8 @@ inline constexpr ReferenceRow finding_classes[] = {
     {"Nodes of a live run", "voters",
      "A running cluster ends with fewer voters than it had, with a new one that never started, or with another number "
      "than `--expect-voters`"},
+    {"Nodes of a live run", "crash-loop",
+     "A member of a running cluster keeps stopping and coming back after your command or action"},
     {"Nodes of a live run", "lost-write",
      "An acknowledged append, addition or new key is in no final read. Signature: `appends`, `additions` or `keys "
      "written once`"},

@@ -33,7 +33,10 @@ Result<void> refuse_ignored_with_endpoints(const Settings& settings) {
   if (is_chosen(settings, "nodes") && settings.number("nodes") != settings.list("endpoints").size())
     return refuse("nodes", "name each node there, or add --cluster");
   if (settings.given("actions") && !settings.given("actions-file")) return refuse("actions", "add --actions-file");
-  if (target_row(settings).facts.name == "etcd") return {};
+  if (target_row(settings).facts.name == "etcd") {
+    if (!settings.flag("repair") || settings.flag("cluster")) return {};
+    return Error::bad_input("--repair requires --cluster, which finds the repaired member", "add that");
+  }
   if (is_chosen(settings, "skip-hashkv")) return Error::bad_input("--skip-hashkv applies only to etcd", "remove it");
   for (const char* name : {"cluster", "expect-voters"}) {
     if (is_chosen(settings, name) && !settings.is_described())
@@ -51,6 +54,7 @@ Result<void> check_deployment_pairs(const Settings& settings) {
       {"expect-voters", {"endpoints"}},
       {"quiet-for", {"command", "actions-file"}},
       {"allow-quorum-loss", {"command", "actions-file"}},
+      {"repair", {"command"}},
       {"with", {"actions-file"}},
       {"dry-run", {"command", "actions-file"}},
       {"allow-no-effect", {"command", "actions-file", "mark"}}};
@@ -122,9 +126,10 @@ Result<runner::DeploymentConfig> settle_deployment(Settings& settings) {
   if (auto fitting = check_deployment_pairs(settings); !fitting) return fitting.error();
   runner::DeploymentConfig deployment{.command = settings.text("command"),
                                       .max_outage = settings.optional_duration("max-outage"),
-                                      .allows_no_effect = settings.flag("allow-no-effect"),
+                                      .allows_no_effect = settings.flag("allow-no-effect") || settings.flag("repair"),
                                       .quiet_for = settings.optional_duration("quiet-for"),
-                                      .allows_quorum_loss = settings.flag("allow-quorum-loss")};
+                                      .allows_quorum_loss = settings.flag("allow-quorum-loss"),
+                                      .is_repair = settings.flag("repair")};
   if (settings.given("expect-voters")) deployment.expected_voters = settings.number("expect-voters");
   if (deployment.quiet_for && *deployment.quiet_for < std::chrono::seconds(2))
     return Error::bad_input("--quiet-for must be at least 2s", "raise it: the members are sampled once a second");

@@ -36,10 +36,12 @@ Result<void> settle_certificates(Settings& settings, const live::TargetFacts& fa
   const bool all_plain = !urls.empty() && std::all_of(urls.begin(), urls.end(), [](const std::string& url) {
     return url.starts_with("http://");
   });
+  // The clients follow a member whose URL the command changes to https://.
+  const bool may_turn_secure = settings.given("command") && settings.flag("cluster") && facts.name == "etcd";
   constexpr std::array<const char*, 3> variables{"CACERT", "CERT", "KEY"};
   for (std::size_t i = 0; i < certificate_options.size(); ++i) {
     const std::string_view option = certificate_options[i];
-    if (all_plain && settings.given(option))
+    if (all_plain && !may_turn_secure && settings.given(option))
       return Error::bad_input(fmt::format("--{} requires TLS, but the endpoints begin with http://", option),
                               "write https://, or remove it");
     if (!all_plain && !settings.given(option) && !tool_variable(facts, variables[i]).empty())

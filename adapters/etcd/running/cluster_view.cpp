@@ -150,7 +150,10 @@ Result<void> ClusterView::connect(Duration limit) {
       named.push_back(std::move(endpoint));
     } else {
       refusal = endpoint.explain(reached.error());
-      if (!follows_members_) return refusal;
+      if (follows_members_) continue;
+      if (endpoints_.size() > 1 && reached.error().remedy.empty())
+        refusal.remedy += "; for a command that replaces a dead member, add --cluster --repair";
+      return refusal;
     }
   }
   const auto voter = std::ranges::find(named, false, &ClusterEndpoint::is_learner);

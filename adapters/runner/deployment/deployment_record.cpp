@@ -169,7 +169,7 @@ Property written_keys_property(const WriteAudit& writes) {
   } else {
     property.count = writes.acknowledged;
     property.unit = "key";
-    property.evidence = "written once, all read back";
+    property.evidence = "written once, all read back; this run's own";
     property.lack = "no write of a new key was acknowledged";
   }
   return property;
@@ -177,7 +177,7 @@ Property written_keys_property(const WriteAudit& writes) {
 
 Property same_data_property(const DeploymentRecord& record) {
   Property property{
-      .id = "replicas", .claim = "Members hold the same data", .lack = "they were not compared at the end"};
+      .id = "replicas", .claim = "Members agree with each other", .lack = "they were not compared at the end"};
   const auto gap = std::ranges::find(record.unexamined, true, &live::Unexamined::hides_data);
   if (!record.after.lacks.comparison.empty()) {
     property.lack = record.after.lacks.comparison;
@@ -185,9 +185,17 @@ Property same_data_property(const DeploymentRecord& record) {
     property.lack = fmt::format("{} ({})", gap->name, gap->reason);
   } else if (record.has_compared_members) {
     property.count = 1;
-    property.evidence = record.operated.has_compared_first ? "before and after" : "at the end";
+    property.evidence =
+        record.operated.has_compared_first ? "compared at the start, and again at the end" : "compared at the end";
   }
   return property;
+}
+
+// Without this row, the others would read as if they covered that.
+Property other_data_property() {
+  return {.id = "other-data",
+          .claim = "Your application's data is kept",
+          .lack = "a change on all members goes unseen; check your keys in the command"};
 }
 
 Property unlimited_outage_property(Duration longest) {
@@ -288,6 +296,7 @@ std::vector<Property> deployment_properties(const RunConfig& config, const Deplo
   if (record.writes) list.push_back(written_keys_property(*record.writes));
   if (record.after.members.size() > 1 || (names_lacks && record.after.members.empty()))
     list.push_back(same_data_property(record));
+  if (record.operated.has_struck) list.push_back(other_data_property());
   if (record.longest_outage) list.push_back(unlimited_outage_property(*record.longest_outage));
   return list;
 }
@@ -298,6 +307,7 @@ std::vector<SystemEvent> deployment_findings(const RunConfig& config, const Depl
     events.push_back(lost_keys_finding(*record.writes, record.first_lost_write));
   if (has_wrong_voters(config.deployment, record)) events.push_back(voters_finding(config.deployment, record));
   if (const auto missing = missing_members_finding(record, config.system.recovery_limit)) events.push_back(*missing);
+  if (record.operated.crash_loop && !record.was_cut_short) events.push_back(*record.operated.crash_loop);
   return events;
 }
 

@@ -19,7 +19,8 @@ struct OperatorRecord {
   bool has_left_processes = false;
   std::optional<Duration> quiet_for = {};  // at the end
   std::string unrest = {};                 // why it was not quiet
-  std::vector<NodeName> missing = {};      // members that did not come back, although the clients were served
+  std::optional<SystemEvent> crash_loop = {};
+  std::vector<NodeName> missing = {};  // members that did not come back, although the clients were served
 };
 
 // "Nothing was struck, because …". REQUIRES: there is a refusal.

@@ -141,29 +141,39 @@ std::vector<std::string> Operator::member_ports() const {
 
 bool Operator::is_ending() const { return is_ending_ || interrupts() > 0; }
 
+Error Operator::degraded(const std::string& reason) const {
+  if (config_.deployment.command.empty()) return Error::environment(reason);
+  return Error::environment(reason + "; if the command repairs the cluster, add --repair");
+}
+
 Result<void> Operator::await_first_service() {
   if (!settling_.await_service()) return Error::environment("not every member serves the clients");
   settling_.pause(calm_time);
+  if (config_.deployment.is_repair) return {};
   std::optional<std::string> absent;
   const auto are_all_present = [&] {
     absent = settling_.absent_member();
     return !absent;
   };
   settling_.wait_until(are_all_present, config_.system.recovery_limit);
-  return absent ? Error::environment(shown_line(*absent)) : Result<void>();
+  return absent ? degraded(shown_line(*absent)) : Result<void>();
+}
+
+Result<void> Operator::compare_members(const std::string& moment) {
+  if (!target_.compare_data(moment, [] { return interrupts() > 0; })) return degraded("the members differ");
+  const std::vector<live::Unexamined> gaps = target_.unexamined();
+  if (!record_.has_struck) record_.has_compared_first = std::ranges::none_of(gaps, &live::Unexamined::hides_data);
+  const auto gap = std::ranges::find(gaps, true, &live::Unexamined::is_required);
+  if (gap == gaps.end()) return {};
+  return degraded(fmt::format("{} cannot be tested: {}", gap->name, shown_line(gap->reason)));
 }
 
 Result<void> Operator::check_that_it_can_pass(const std::string& moment) {
   if (shows_violation(history_so_far(), config_)) return Error::environment("the history already has a violation");
   if (keys_.written_once && keys_.written_once->audit().lost > 0)
     return Error::environment("acknowledged writes are lost");
-  if (!target_.compare_data(moment, [] { return interrupts() > 0; })) return Error::environment("the members differ");
-  const std::vector<live::Unexamined> gaps = target_.unexamined();
-  if (!record_.has_struck) record_.has_compared_first = std::ranges::none_of(gaps, &live::Unexamined::hides_data);
-  for (const live::Unexamined& gap : gaps) {
-    if (gap.is_required)
-      return Error::environment(fmt::format("{} cannot be tested: {}", gap.name, shown_line(gap.reason)));
-  }
+  if (auto compared = config_.deployment.is_repair ? Result<void>() : compare_members(moment); !compared)
+    return compared;
   if (config_.deployment.expected_voters && !target_.state().is_listed())
     return Error::environment("--expect-voters needs the list of members, which cannot be read");
   if (is_ending()) return Error::environment("the run has a finding, or was stopped");
@@ -179,8 +189,8 @@ Result<void> Operator::check_that_it_may_strike() {
   const bool is_resized = deployment.expected_voters.value_or(cluster.voters()) != cluster.voters();
   const bool is_aware = !deployment.command.empty() && (cluster.members.size() == 1 || is_resized);
   const auto spare = check_spare_voter(cluster);
-  if (spare || is_aware || deployment.allows_quorum_loss) return {};
-  return Error::environment(spare.error().message + "; --allow-quorum-loss accepts that");
+  if (spare || is_aware || deployment.is_repair || deployment.allows_quorum_loss) return {};
+  return degraded(spare.error().message + "; --allow-quorum-loss accepts that");
 }
 
 bool Operator::await_quiet(Duration time, Duration time_left) {
@@ -192,6 +202,10 @@ bool Operator::await_quiet(Duration time, Duration time_left) {
       outcome == Settling::Outcome::unrecovered
           ? "a member was still missing; --recovers-within sets how long to wait"
           : fmt::format("the run ended before {} had passed without a change; raise --time-limit", to_text(time));
+  if (outcome == Settling::Outcome::crash_loop) {
+    record_.crash_loop = settling_.crash_loop();
+    record_.unrest = "a member kept stopping";
+  }
   if (have_clients_stopped_ || interrupts() > 0) record_.unrest = "the run was stopped";
   return record_.quiet_for.has_value();
 }
@@ -271,6 +285,7 @@ void Operator::watch_after_command(bool has_succeeded) {
   const Stopwatch since_command;
   const auto time_left = [&] { return config_.time_limit - record_.command_time - since_command.elapsed(); };
   if (has_succeeded) await_background_processes();
+  if (has_succeeded && !record_.has_left_processes) settling_.count_restarts();
   const Duration quiet = config_.deployment.quiet_for.value_or(has_succeeded ? usual_quiet_after_command : calm_time);
   if (!have_clients_stopped_ && interrupts() == 0)
     print(fmt::format("watching until the cluster has been quiet for {} (--quiet-for)", to_text(quiet)));
@@ -400,6 +415,7 @@ bool Operator::perform_and_watch(const ClusterAction& action, TestGoal& goal) {
   goal.count += done ? 1 : 0;
   goal.reason = done ? "" : done.error().message;
   if (!done) print(goal.name + ": " + goal.reason);
+  settling_.count_restarts();
   if (!await_quiet(config_.deployment.quiet_for.value_or(calm_time), {}) || !done) return false;
   const std::vector<MarkEffect> effects = mark_effects(history_so_far());
   if (config_.deployment.allows_no_effect || (!effects.empty() && !effects.back().seen.empty())) return true;

@@ -59,7 +59,9 @@ class Operator {
   std::optional<ChildEnd> follow(Child& child);
   [[nodiscard]] std::vector<std::string> member_ports() const;
   [[nodiscard]] bool is_ending() const;
+  [[nodiscard]] Error degraded(const std::string& reason) const;
   Result<void> await_first_service();
+  Result<void> compare_members(const std::string& moment);
   Result<void> check_that_it_can_pass(const std::string& moment);
   Result<void> check_that_it_may_strike();
   bool await_quiet(Duration time, Duration time_left);

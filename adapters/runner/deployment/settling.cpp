@@ -8,6 +8,15 @@
 #include "reports/run/member_notes.hpp"
 
 namespace faultline::runner {
+namespace {
+
+// A timeout or a closed connection may also come from an election, a proxy or a busy machine.
+bool shows_no_server(const std::string& error) {
+  const auto has = [&](const char* words) { return error.find(words) != std::string::npos; };
+  return has("onnection refused") || has("cannot look up") || has("No route to host");
+}
+
+}  // namespace
 
 Settling::Settling(const RunConfig& config, live::RunningTarget& target, Availability before)
     : config_(config),
@@ -16,8 +25,35 @@ Settling::Settling(const RunConfig& config, live::RunningTarget& target, Availab
       must_all_serve_(before.writes == Availability::Level::everywhere),
       first_(target.state()) {}
 
+void Settling::see_member(const Event& note) {
+  is_disturbed_ = true;
+  const std::string name = stored_fields::as_string(note.value.get("name"));
+  const live::ClusterState state = target_.state();
+  const auto member = std::ranges::find(state.members, name, &live::MemberState::name);
+  const std::scoped_lock lock(mutex_);
+  if (!restarts_) return;
+  if (member == state.members.end() || state.obstacles.contains(name)) return restarts_->forget(name);
+  // Not every member has clients that would notice.
+  if (member->silence.empty() || shows_no_server(member->silence))
+    restarts_->see(name, member->silence.empty(), note.time);
+}
+
+void Settling::count_restarts() {
+  const live::ClusterState state = target_.state();
+  const std::scoped_lock lock(mutex_);
+  restarts_.emplace();
+  for (const live::MemberState& member : state.members) {
+    if (member.contact == live::MemberState::Contact::serves) restarts_->see(member.name, true, Instant());
+  }
+}
+
+std::optional<SystemEvent> Settling::crash_loop() const {
+  const std::scoped_lock lock(mutex_);
+  return restarts_ ? restarts_->crash_loop() : std::nullopt;
+}
+
 void Settling::see(const Event& event) {
-  if (event.process < 0 && event.f == reports::member_note_function) is_disturbed_ = true;
+  if (event.process < 0 && event.f == reports::member_note_function) see_member(event);
   if (event.process < 0 || event.type == EventType::invoke || event.f == "watch") return;
   const NodeName& node = nodes_[static_cast<std::size_t>(event.process) % config_.concurrency % nodes_.size()];
   const std::scoped_lock lock(mutex_);
@@ -28,6 +64,7 @@ void Settling::see(const Event& event) {
   const NodeName answering = event.node().is_string() ? NodeName(event.node().as_text()) : node;
   unanswered_.erase(answering);
   if (event.type == EventType::ok) {
+    if (restarts_) restarts_->see(answering, true, event.time);
     served_.insert(node);
     ever_served_.insert(node);
     failing_.erase(node);
@@ -37,6 +74,7 @@ void Settling::see(const Event& event) {
   // Where only the leader serves, a refusal by another node is no news.
   const reports::NodeTrouble trouble = reports::trouble_in(event.type, event.error());
   const std::string error = stored_fields::as_string(event.error());
+  if (restarts_ && shows_no_server(error)) restarts_->see(answering, false, event.time);
   const bool has_timed_out = error.starts_with("timeout") || error.find("timed out") != std::string::npos;
   if (trouble == reports::NodeTrouble::broken_connection || has_timed_out) unanswered_[answering] = error;
   const bool is_expected = trouble == reports::NodeTrouble::unavailable && !must_all_serve_;
@@ -134,6 +172,7 @@ Settling::Outcome Settling::await_quiet(Duration time, Duration limit) {
   for (const Stopwatch watch; watch.elapsed() < limit;) {
     if (!await_service()) return Outcome::unrecovered;
     if (!wait_until([this] { return is_whole(); }, config_.system.recovery_limit)) return Outcome::unrecovered;
+    if (crash_loop()) return Outcome::crash_loop;
     is_disturbed_ = false;
     const bool was_disturbed = await_disturbance(time);
     if (is_cancelled_ || interrupts() > 0) return Outcome::restless;

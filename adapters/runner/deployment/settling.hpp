@@ -8,13 +8,14 @@
 #include <faultline/recovery.hpp>
 
 #include "adapters/platform/system.hpp"
+#include "restarts.hpp"
 #include "run_config.hpp"
 
 namespace faultline::runner {
 
 class Settling {
  public:
-  enum class Outcome : std::uint8_t { quiet, unrecovered, restless };
+  enum class Outcome : std::uint8_t { quiet, unrecovered, restless, crash_loop };
 
   // The references outlive it. `before` is what the cluster served before the run.
   Settling(const RunConfig& config, live::RunningTarget& target, Availability before);
@@ -30,6 +31,9 @@ class Settling {
   bool await_service();
   // Waits until the cluster is whole, and no member has failed a request, changed or been elected for `time`.
   Outcome await_quiet(Duration time, Duration limit);
+  // Called when a strike has ended. A member that keeps stopping from now on ends await_quiet().
+  void count_restarts();
+  [[nodiscard]] std::optional<SystemEvent> crash_loop() const;
   // Whether some nodes have gone away and others not, the last of them at most `age` ago.
   [[nodiscard]] bool is_half_rolled(Duration age) const;
   // Returns whether the quiet that await_quiet() has just seen ends within `time`.
@@ -46,15 +50,18 @@ class Settling {
   [[nodiscard]] Duration waited() const { return waited_; }
 
  private:
+  void see_member(const Event& note);
+
   const RunConfig& config_;
   live::RunningTarget& target_;
   const std::vector<NodeName> nodes_;
   const bool must_all_serve_;
   const live::ClusterState first_;
 
-  mutable std::mutex mutex_;  // guards the next five lines
+  mutable std::mutex mutex_;  // guards the next six lines
   std::set<NodeName> served_, ever_served_, failing_, ever_away_;
   std::map<NodeName, std::string> unanswered_;  // with the error
+  std::optional<Restarts> restarts_;
   Stopwatch since_last_went_away_;
   bool has_written_ = false;
   std::uint64_t term_ = 0;

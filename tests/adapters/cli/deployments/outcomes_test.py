@@ -79,6 +79,17 @@ class Outcomes(RunningEtcd):
         self.sh(as_root)
         self.sh(as_ci)
 
+    def test_real_a_dead_member_is_replaced_with_repair_and_must_be_sound_afterwards(self) -> None:
+        self.sh('members stop 3; members ready 1')
+        self.expect(f'{CLUSTER} -- members replace 3 1 3', 2, 'not started, because member m3.*add --repair')
+        self.expect(f'{CLUSTER} --repair --recovers-within 5s -- true', 2, 'member m3')
+        self.expect(f'{CLUSTER} --repair -- members replace 3 1 3', 0, "3 of 3 voters.* Your application's data is kept not tested")
+
+    def test_real_a_member_in_a_crash_loop_is_named(self) -> None:
+        self.start("sh -c 'until [ -e changed ]; do sleep 0.1; done; while sleep 2; do members stop 3; sleep 2; members start 3; members ready 3; done' >loop 2>&1")
+        self.expect(f'{ONE} --cluster -- touch changed', 1, r'crash loop.* m3 stopped \d times')
+        self.assertIn('crash-loop', self.causes())
+
     def test_real_a_defragmentation_is_an_effect(self) -> None:
         self.sh('for n in 1 2 3 4; do head -c 900000 /dev/zero | tr "\\0" x | members ctl 1 put big; done; members ctl 1 compact 5 --physical')
         self.expect(f'{CLUSTER} -- members ctl 2 defrag', 0, 'the database of m2 shrank')
@@ -100,6 +111,13 @@ class Certificates(RunningEtcd):
         self.environment.update(SCHEME='https', ETCD_CERT_FILE='own.crt', ETCD_KEY_FILE='own.key', ETCD_TRUSTED_CA_FILE='own.crt',
                                 ETCDCTL_CERT='own.crt', ETCDCTL_KEY='own.key', ETCDCTL_CACERT='own.crt')
         super().start_members()
+
+    def test_real_the_clients_follow_members_that_change_to_tls(self) -> None:
+        self.write('roll', 'for n in 1 2 3; do members stop $n; members start $n; members ready $n; sleep 3; done')
+        self.sh('env -u ETCDCTL_CERT -u ETCDCTL_KEY -u ETCDCTL_CACERT -u ETCD_CERT_FILE -u ETCD_KEY_FILE -u ETCD_TRUSTED_CA_FILE SCHEME=http sh -e roll')
+        run = 'faultline run --endpoints http://m1:2379 --cacert own.crt --cert own.crt --key own.key --quiet-for 2s'
+        self.expect(f'{run} -- sh -e roll', 64, 'requires TLS')
+        self.expect(f'{run} --cluster -- sh -e roll', 0, 'm3 changed its URL')
 
     def test_real_certificates_are_read_again_and_stale_ones_are_no_finding(self) -> None:
         self.write('rotate', 'cp $1.crt own.crt; cp $1.key own.key; for n in 1 2 3; do members stop $n; members start $n; members ready $n; done')
