@@ -44,6 +44,9 @@ var (
 	fastPath   = flag.Bool("fast-heartbeats", true, "handle heartbeats outside the main loop")
 )
 
+// A build sets it with -ldflags "-X main.release=1.1".
+var release = "1.0"
+
 const enqueueTimeout = time.Second
 
 type command struct{ Op, Key, Value, Expect string }
@@ -233,14 +236,15 @@ func (s *server) status(w http.ResponseWriter, _ *http.Request) {
 	for term != s.CurrentTerm() { // the role must be that of this term
 		term, role = s.CurrentTerm(), s.State()
 	}
-	var members []string
+	members := map[raft.ServerID]string{}
 	for _, member := range s.GetConfiguration().Configuration().Servers {
-		members = append(members, fmt.Sprint(member.ID, ":", member.Suffrage))
+		members[member.ID] = member.Suffrage.String()
 	}
 	applied, sum := s.machine.digest()
 	json.NewEncoder(w).Encode(map[string]any{
 		"role": role.String(), "term": term, "commit": s.CommitIndex(), "applied": applied,
 		"digest": fmt.Sprintf("%x", sum), "members": members,
+		"id": *id, "addresses": s.client, "release": release,
 	})
 }
 
