@@ -103,12 +103,13 @@ Property effect_property(const DeploymentRecord& record) {
 }
 
 Property quiet_property(const OperatorRecord& operated) {
+  std::string evidence = operated.quiet_for ? fmt::format("for {} (quiet-for)", to_text(*operated.quiet_for)) : "";
+  if (operated.quiet_for && operated.has_left_processes) evidence += ", but the command has left processes running";
   return {.id = "quiet",
           .claim = "The cluster is quiet afterwards",
           .is_required = true,
           .count = operated.quiet_for ? 1U : 0U,
-          .evidence = fmt::format("for {} (quiet-for){}", to_text(operated.quiet_for.value_or(Duration())),
-                                  operated.has_left_processes ? ", but the command has left processes running" : ""),
+          .evidence = evidence,
           .lack = operated.unrest};
 }
 
@@ -148,6 +149,8 @@ Property voters_property(const DeploymentConfig& config, const DeploymentRecord&
     for (const live::MemberState& member : record.after.members) {
       if (member.contact == live::MemberState::Contact::silent)
         property.evidence += "; " + member.name + " does not serve";
+      if (member.contact == live::MemberState::Contact::no_endpoint)
+        property.evidence += "; " + member.name + " was not reached";
     }
   }
   return property;

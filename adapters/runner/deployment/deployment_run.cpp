@@ -64,7 +64,7 @@ std::vector<Event> DeploymentRun::take_notes(Instant now) {
   if (running_ == nullptr || now < next_look_) return notes;
   const bool is_first_look = next_look_ == Instant();
   next_look_ = now + std::chrono::milliseconds(100);
-  const live::ClusterState state = running_->state();
+  const live::ClusterState state = with_failed_writes(running_->state(), now);
   look_for_own_fault(state, now);
   if (!notes_members_ || has_workload_ended_) return notes;
   for (const reports::MemberNote& note : changes_.see(state)) notes.push_back(to_note(note));
@@ -72,6 +72,28 @@ std::vector<Event> DeploymentRun::take_notes(Instant now) {
     for (const NodeName& node : running_->nodes()) notes.push_back(to_note(reports::MemberNote{node, "node"}));
   }
   return notes;
+}
+
+// A member that restarts between two samples is away for at least one look all the same.
+live::ClusterState DeploymentRun::with_failed_writes(live::ClusterState state, Instant now) {
+  if (!keys_.written_once) return state;
+  const bool go_to_leader = config_.system.description && config_.system.description->client.writes_at_leader;
+  std::map<NodeName, std::string> broken = broken_writes_;
+  for (const auto& [node, error] : keys_.written_once->take_changes()) {
+    broken_writes_.erase(node);
+    const bool has_left =
+        !state.members.empty() && std::ranges::count(state.members, node, &live::MemberState::name) == 0;
+    if (go_to_leader || has_left) continue;
+    if (operator_) operator_->see_write(node, error, now);
+    if (reports::trouble_in(EventType::fail, error) == reports::NodeTrouble::broken_connection)
+      broken[node] = broken_writes_[node] = error;
+  }
+  for (live::MemberState& member : state.members) {
+    if (member.contact != live::MemberState::Contact::serves || !broken.contains(member.name)) continue;
+    member.contact = live::MemberState::Contact::silent;
+    member.silence = broken.at(member.name);
+  }
+  return state;
 }
 
 void DeploymentRun::look_for_own_fault(const live::ClusterState& state, Instant now) {

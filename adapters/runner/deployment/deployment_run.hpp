@@ -41,6 +41,7 @@ class DeploymentRun {
  private:
   [[nodiscard]] bool expects_faults() const;
   void require_comparison_after_divergence();
+  live::ClusterState with_failed_writes(live::ClusterState state, Instant now);
   void look_for_own_fault(const live::ClusterState& state, Instant now);
 
   const RunConfig& config_;
@@ -54,6 +55,7 @@ class DeploymentRun {
   Instant next_look_{};
   std::optional<live::KeyPlan> key_plan_;
   SideKeys keys_;
+  std::map<NodeName, std::string> broken_writes_;  // by node: the error of its last key that was written once
   std::unique_ptr<Operator> operator_;
 };
 

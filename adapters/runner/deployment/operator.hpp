@@ -35,6 +35,7 @@ class Operator {
 
   // Takes every event of the history.
   void see(const Event& event);
+  void see_write(const NodeName& node, const std::string& error, Instant now) { settling_.see_write(node, error, now); }
   // Prints the new output of commands, and returns the new marks.
   std::vector<Event> take_notes(Progress& console);
   void strike_no_more() { is_ending_ = true; }

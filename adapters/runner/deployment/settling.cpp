@@ -34,8 +34,15 @@ void Settling::see_member(const Event& note) {
   if (!restarts_) return;
   if (member == state.members.end() || state.obstacles.contains(name)) return restarts_->forget(name);
   // Not every member has clients that would notice.
-  if (member->silence.empty() || shows_no_server(member->silence))
-    restarts_->see(name, member->silence.empty(), note.time);
+  const bool is_up = note.value.get("role") != Value("away");
+  if (is_up ? member->silence.empty() : shows_no_server(member->silence)) restarts_->see(name, is_up, note.time);
+}
+
+void Settling::see_write(const NodeName& node, const std::string& error, Instant now) {
+  if (!error.empty() && !shows_no_server(error)) return;
+  const std::scoped_lock lock(mutex_);
+  if (restarts_) restarts_->see(node, error.empty(), now);
+  if (!error.empty()) is_disturbed_ = true;
 }
 
 void Settling::count_restarts() {
@@ -178,7 +185,7 @@ Settling::Outcome Settling::await_quiet(Duration time, Duration limit) {
     if (is_cancelled_ || interrupts() > 0) return Outcome::restless;
     if (!was_disturbed) return Outcome::quiet;
   }
-  return Outcome::restless;
+  return crash_loop() ? Outcome::crash_loop : Outcome::restless;
 }
 
 }  // namespace faultline::runner

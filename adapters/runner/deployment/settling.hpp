@@ -21,6 +21,8 @@ class Settling {
   Settling(const RunConfig& config, live::RunningTarget& target, Availability before);
 
   void see(const Event& event);
+  // Takes one of WriteOnceKeys::take_changes(), in the thread of see().
+  void see_write(const NodeName& node, const std::string& error, Instant now);
   // Ends all waits, as an interrupt does.
   void cancel() { is_cancelled_ = true; }
 

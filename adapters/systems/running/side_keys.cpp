@@ -21,20 +21,32 @@ Error error_in_answer(const Answer& answer) {
   return Error::environment(answer.mistake.empty() ? escape_controls(answer.error) : answer.mistake);
 }
 
+// As by a follower. A client program also answers by itself when it cannot connect.
+bool is_turned_away(const Answer& answer) {
+  return answer.type == EventType::fail && answer.is_own && answer.error.find("onnect") == std::string::npos;
+}
+
 }  // namespace
 
 class SideKeys::Client final : public live::KeyClient {
  public:
   Client(SideKeys& all, NodeName node)
-      : all_(all), options_(uninterrupted(all.clients_.options())), node_(std::move(node)) {}
+      : all_(all), options_(uninterrupted(all.clients_.options())), home_(std::move(node)) {}
 
   Result<std::int64_t> put(const std::string& key, std::int64_t value) override {
     const bool is_own = key != shared_lock_key && !all_.clients_.system().client.has_setup;
     if (is_own) options_.on_new_key(key);
-    const Answer answer = all_.has_texts_ ? ask({"put", key, fmt::format("{},", value)}) : ask({"write", key, value});
+    const Question write =
+        all_.has_texts_ ? Question{"put", key, fmt::format("{},", value)} : Question{"write", key, value};
+    node_ = home_;
+    Answer answer = ask(write);
+    // The caller takes an error for news of its own node.
+    const bool is_of_other_node = answer.was_redirected && !answer.is_own;
+    const Error error = is_of_other_node ? Error::environment("the leader gave no answer") : error_in_answer(answer);
+    for (std::size_t tried = 1; tried < options_.nodes.size() && is_turned_away(answer); ++tried) answer = ask(write);
     const std::scoped_lock lock(all_.mutex_);
     if (is_own && answer.type != EventType::fail) all_.keys_.insert(key);
-    if (!answer.is_ok()) return error_in_answer(answer);
+    if (!answer.is_ok()) return error;
     return std::int64_t{0};
   }
 
@@ -106,7 +118,7 @@ class SideKeys::Client final : public live::KeyClient {
     if (all_.clients_.is_refusal(answer)) all_.is_refused_ = true;
     if (answer.is_served()) return answer;
     if (answer.type == EventType::info && !client.reconnects) link.channel.reset();
-    if (!client.run.empty()) std::this_thread::sleep_for(rest_after_trouble);
+    if (!client.run.empty() && !is_turned_away(answer)) std::this_thread::sleep_for(rest_after_trouble);
     const auto next = std::next(std::ranges::find(options_.nodes, node_));
     node_ = next == options_.nodes.end() ? options_.nodes.front() : *next;
     return answer;
@@ -115,7 +127,8 @@ class SideKeys::Client final : public live::KeyClient {
   SideKeys& all_;
   const ClientsOptions options_;
   Desk desk_{options_};
-  NodeName node_;
+  const NodeName home_;
+  NodeName node_ = home_;
   std::map<NodeName, Link> links_;
 };
 

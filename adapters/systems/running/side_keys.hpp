@@ -17,7 +17,7 @@ class SideKeys {
 
   // The error says what the description lacks.
   Result<live::KeyPlan> plan();
-  // The client turns to the next node after each error, since some nodes may never serve. REQUIRES: plan() has succeeded.
+  // The client turns to other nodes if its own refuses, since only the leader may serve. REQUIRES: plan() has succeeded.
   std::unique_ptr<live::KeyClient> open(const NodeName& node);
   // REQUIRES: no client is in use.
   Result<void> remove_all();

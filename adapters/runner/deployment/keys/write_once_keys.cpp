@@ -25,6 +25,7 @@ void WriteOnceKeys::stop() {
 
 void WriteOnceKeys::write_through(const NodeName& node, Duration delay, Duration pause, const std::stop_token& stop) {
   const auto client = target_.open_keys(node);
+  std::string last_error;
   auto next = std::chrono::steady_clock::now() + delay;
   while (live::rest(next - std::chrono::steady_clock::now(), stop)) {
     // The writers keep their turns after an outage, so that the keys stay evenly spaced.
@@ -34,7 +35,14 @@ void WriteOnceKeys::write_through(const NodeName& node, Duration delay, Duration
     const auto revision = client->put(key, live::write_once_value);
     const std::scoped_lock lock(mutex_);
     if (revision) kept_[key] = {std::chrono::steady_clock::now(), revision.value()};
+    const std::string error = revision ? "" : revision.error().message;
+    if (std::exchange(last_error, error) != error) changes_.emplace_back(node, error);
   }
+}
+
+std::vector<std::pair<NodeName, std::string>> WriteOnceKeys::take_changes() {
+  const std::scoped_lock lock(mutex_);
+  return std::exchange(changes_, {});
 }
 
 WriteOnceKeys::Keys WriteOnceKeys::kept() const {

@@ -31,6 +31,9 @@ class WriteOnceKeys {
   void stop();
   // The result includes what earlier audits have found.
   WriteAudit audit();
+  // The nodes whose writes have begun or ceased to fail since the last call, in order, each with its error or an empty text.
+  // The writes are evenly spaced, so they notice a short restart that the workload misses.
+  std::vector<std::pair<NodeName, std::string>> take_changes();
 
  private:
   struct Acknowledgement {
@@ -48,8 +51,9 @@ class WriteOnceKeys {
   const live::KeyPlan plan_;
   std::atomic<std::uint64_t> sent_ = 0;
 
-  mutable std::mutex mutex_;  // guards the next one
+  mutable std::mutex mutex_;  // guards the next two
   Keys kept_;
+  std::vector<std::pair<NodeName, std::string>> changes_;
 
   std::mutex auditing_;  // guards the next three
   Keys lost_;
