@@ -21,7 +21,7 @@ void DigestComparison::add(const std::map<std::string, NodeStatus>& round) {
     seen.last = status;
     if (status.digest.empty()) continue;
     seen.digests.insert(status.digest);
-    if (is_steady) seen.steady[status.applied] = status;
+    if (is_steady) seen.steady[status.applied] = status.digest;
   }
 }
 
@@ -70,11 +70,11 @@ std::optional<DigestComparison::Difference> DigestComparison::difference_of(cons
                                                                             const std::string& other) const {
   const Seen &first = seen_.at(one), &second = seen_.at(other);
   const bool stand_still = first.digests.size() == 1 && second.digests.size() == 1;
-  for (const auto& [index, status] : first.steady) {
+  for (const auto& [index, digest] : first.steady) {
     if (!second.steady.contains(index) || !(index || stand_still)) continue;
     Difference difference{.members = {std::min(one, other), std::max(one, other)}, .index = index};
     for (const auto& [member, seen] : seen_) {
-      if (seen.steady.contains(index)) difference.answers.push_back(member + ": " + seen.steady.at(index).to_string());
+      if (seen.steady.contains(index)) difference.answers.push_back(member + ": " + seen.steady.at(index));
     }
     return difference;
   }

@@ -38,7 +38,7 @@ class DigestComparison {
   struct Seen {
     std::optional<NodeStatus> last;
     std::set<std::string> digests;
-    std::map<std::optional<std::int64_t>, NodeStatus> steady;  // by applied index
+    std::map<std::optional<std::int64_t>, std::string> steady;  // digests by applied index
   };
 
   [[nodiscard]] std::vector<Names> groups() const;

@@ -10,8 +10,9 @@
 namespace faultline::systems {
 namespace {
 
-DigestComparison sample_digests(const std::vector<MemberEndpoint>& members, const MemberView::Ask& ask,
-                                const ComparisonOptions& options) {
+// `field` is compared as the digest.
+DigestComparison sample_digests(std::string NodeStatus::* field, const std::vector<MemberEndpoint>& members,
+                                const MemberView::Ask& ask, const ComparisonOptions& options) {
   using Clock = std::chrono::steady_clock;
   constexpr Duration lasting = std::chrono::seconds(2), search_under_load = std::chrono::seconds(5);
   std::vector<std::string> names;
@@ -24,7 +25,9 @@ DigestComparison sample_digests(const std::vector<MemberEndpoint>& members, cons
     std::map<std::string, NodeStatus> round;
     for (std::size_t n = 0; n < answers.size(); ++n) {
       // A load balancer may have passed the request to another member.
-      if (answers[n] && answers[n].value().id == members[n].report.id) round[names[n]] = answers[n].value().status;
+      if (!answers[n] || answers[n].value().id != members[n].report.id) continue;
+      NodeStatus& status = round[names[n]] = answers[n].value().status;
+      status.digest = answers[n].value().status.*field;
     }
     comparison.add(round);
   };
@@ -45,15 +48,38 @@ DigestComparison sample_digests(const std::vector<MemberEndpoint>& members, cons
   return comparison;
 }
 
-SystemEvent divergence_of(const DigestComparison::Difference& difference, const std::string& moment) {
+SystemEvent divergence_of(const std::string& part, const DigestComparison::Difference& difference,
+                          const std::string& moment) {
   return {.kind = SystemEvent::Kind::diverged,
           .nodes = difference.members,
-          .what = "different digests",
-          .line = fmt::format("{}, {} hold different data{}", moment, join(difference.members, " and "),
+          .what = "different " + part,
+          .line = fmt::format("{}, {} hold different {}{}", moment, join(difference.members, " and "),
+                              part == "digests" ? "data" : "lists of members",
                               difference.index ? fmt::format(" at index {}", *difference.index) : ""),
           .log = difference.answers,
           .detail = difference.outlier.empty() ? "" : difference.outlier + " alone differs; the others agree.",
           .outlier = difference.outlier};
+}
+
+void add_difference(ComparedMembers& result, const std::string& part, const DigestComparison& comparison,
+                    const std::vector<MemberEndpoint>& members, const ComparisonOptions& options) {
+  if (comparison.agree()) return;
+  const auto release = [&](const NodeName& name) {
+    return std::ranges::find(members, name, &MemberEndpoint::name)->report.release;
+  };
+  const auto difference = options.is_stopping() ? std::nullopt : comparison.difference();
+  // Neither gap holds up the command, which may be the rest of an upgrade.
+  live::Unexamined gap{.name = "the comparison of " + part, .is_required = options.is_final};
+  if (!difference || !(difference->index || options.is_final)) {
+    gap.reason = "the members were never seen at one `applied` index; repeat the run under less load";
+  } else if (release(difference->members[0]) != release(difference->members[1])) {
+    gap.reason = join(difference->members, " and ") + " differ, but they run two releases, whose status may differ too";
+  } else {
+    result.failure = divergence_of(part, *difference, options.moment);
+    result.summary = fmt::format("the {} differ", part);
+    return;
+  }
+  result.gaps.push_back(gap);
 }
 
 }  // namespace
@@ -62,39 +88,26 @@ ComparedMembers compare_members(const std::vector<MemberEndpoint>& members, cons
                                 const ComparisonOptions& options) {
   ComparedMembers result{.summary = "not all members could be compared"};
   std::vector<MemberEndpoint> serving;
-  std::map<NodeName, std::string> releases;
   for (const MemberEndpoint& member : members) {
-    releases[member.name] = member.report.release;
-    if (member.silence.empty()) serving.push_back(member);
-    if (!member.silence.empty()) result.gaps.push_back({"member " + member.name, member.silence, member.has_answered});
+    if (member.silence.empty()) {
+      serving.push_back(member);
+    } else {
+      result.gaps.push_back({"member " + member.name, member.silence, member.has_answered});
+    }
   }
   if (serving.size() < 2) return result;
-  const DigestComparison comparison = sample_digests(serving, ask, options);
-  for (const std::string& member : comparison.behind())
+  const DigestComparison data = sample_digests(&NodeStatus::digest, serving, ask, options);
+  for (const std::string& member : data.behind())
     result.gaps.push_back({"member " + member,
                            fmt::format("it did not catch up within {} (recovers-within)", to_text(options.limit)),
                            true});
-  if (!options.has_digests) return result;
-  for (const std::string& member : comparison.without_digest())
-    result.gaps.push_back({"member " + member, "its status has no digest"});
-
-  const char* const part = "the comparison of digests";
-  const auto difference = options.is_stopping() ? std::nullopt : comparison.difference();
-  if (!difference || !(difference->index || options.is_final)) {
-    if (!comparison.agree())
-      result.gaps.push_back({part, "the members were never seen at one `applied` index; repeat the run under less load",
-                             options.is_final});
-  } else if (releases[difference->members[0]] != releases[difference->members[1]]) {
-    // This does not hold up the command, which may be the rest of the upgrade.
-    result.gaps.push_back(
-        {part,
-         join(difference->members, " and ") +
-             " have different digests, but also different releases, which may compute them differently",
-         options.is_final});
-  } else {
-    result.failure = divergence_of(*difference, options.moment);
-    result.summary = "the digests differ";
+  for (const std::string& member : data.without_digest()) {
+    if (options.has_digests) result.gaps.push_back({"member " + member, "its status has no digest"});
   }
+  add_difference(result, "digests", data, serving, options);
+  // A node that was bootstrapped again may follow the leader with a configuration of its own.
+  if (!result.failure && data.behind().empty())
+    add_difference(result, "members", sample_digests(&NodeStatus::members, serving, ask, options), serving, options);
   if (!result.failure && result.gaps.empty())
     result.summary = fmt::format("digests: {0} of {0} members agree", serving.size());
   return result;

@@ -18,9 +18,13 @@ struct OneKeyClient final : live::KeyClient {
     if (is_down) return Error::environment("refused");
     return stored.load();
   }
-  Result<void> remove(const std::string& key) override { return put(key, 0) ? Result<void>() : Error::environment("refused"); }
+  Result<void> remove(const std::string& key) override {
+    return put(key, 0) ? Result<void>() : Error::environment("refused");
+  }
   Result<Names> find(const Names&, const std::function<bool()>&) override { return Error::environment("no ranges"); }
-  Result<void> remove_before(const std::string&, const std::function<bool()>&) override { return Error::environment("no ranges"); }
+  Result<void> remove_before(const std::string&, const std::function<bool()>&) override {
+    return Error::environment("no ranges");
+  }
 
   std::atomic<std::int64_t>& stored;
   bool is_down;

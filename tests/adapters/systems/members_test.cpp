@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "adapters/systems/running/digest_comparison.hpp"
-#include "adapters/systems/running/member_view.hpp"
+#include "adapters/systems/running/member_comparison.hpp"
 
 namespace faultline::systems {
 namespace {
@@ -11,8 +11,10 @@ TEST(MemberReport, ListsTablesAndTextsGiveTheSameMembers) {
   const std::pair<const char*, StatusDescription> forms[] = {
       {R"({"m":[1,2],"v":[1],"a":{"2":"b:7"}})", {.members = "/m", .id = "/id", .voters = "/v", .addresses = "/a"}},
       {R"({"m":"1, 2","v":"1","a":"a:7,b:7"})", {.members = "/m", .id = "/id", .voters = "/v", .addresses = "/a"}},
-      {R"({"m":{"1":"yes","2":"no"},"a":{"2":"b:7"}})", {.members = "/m", .id = "/id", .voters = "/m", .addresses = "/a", .voter = "yes"}},
-      {R"([{"n":1},{"n":2,"learner":true,"a":"b:7"}])", {.members = "/*/n", .id = "/id", .voters = "/*/learner", .addresses = "/*/a", .voter = "false"}}};
+      {R"({"m":{"1":"yes","2":"no"},"a":{"2":"b:7"}})",
+       {.members = "/m", .id = "/id", .voters = "/m", .addresses = "/a", .voter = "yes"}},
+      {R"([{"n":1},{"n":2,"learner":true,"a":"b:7"}])",
+       {.members = "/*/n", .id = "/id", .voters = "/*/learner", .addresses = "/*/a", .voter = "false"}}};
   for (const auto& [answer, fields] : forms) {
     SCOPED_TRACE(answer);
     const auto members = member_report_in(answer, fields).value().members;
@@ -36,11 +38,26 @@ TEST(DigestComparison, MembersAgreeThatAreNeverAtOneIndexAtOnce) {
 
 TEST(DigestComparison, OnlyADifferenceThatIsShownTwiceCounts) {
   DigestComparison comparison({"a", "b", "c"});
-  const std::map<std::string, NodeStatus> round{{"a", with_digest(2, "x")}, {"b", with_digest(2, "y")}, {"c", with_digest(2, "y")}};
+  const std::map<std::string, NodeStatus> round{
+      {"a", with_digest(2, "x")}, {"b", with_digest(2, "y")}, {"c", with_digest(2, "y")}};
   comparison.add(round);
   EXPECT_FALSE(comparison.agree() || comparison.difference());
   comparison.add(round);
   EXPECT_EQ(comparison.difference().value_or(DigestComparison::Difference()).outlier, "a");
+}
+
+TEST(MemberComparison, AnotherListOfMembersIsAFindingOnlyWithinOneRelease) {
+  const auto ask = [](const std::vector<live::Endpoint>&) {
+    return std::vector<Result<MemberReport>>{MemberReport{{.digest = "x", .members = "a,b"}},
+                                             MemberReport{{.digest = "x", .members = "b"}}};
+  };
+  const ComparisonOptions options{.is_final = true, .is_stopping = [] { return false; }};
+  std::vector<MemberEndpoint> members{{.name = "a"}, {.name = "b"}};
+  EXPECT_EQ(compare_members(members, ask, options).failure.value_or(SystemEvent()).what, "different members");
+  members[1].report.release = "2";
+  const ComparedMembers mixed = compare_members(members, ask, options);
+  EXPECT_FALSE(mixed.failure);
+  EXPECT_EQ(std::ranges::count(mixed.gaps, true, &live::Unexamined::is_required), 1);
 }
 
 // The members a, b and c, each on the host of its name. Nothing is contacted.
@@ -54,23 +71,26 @@ struct ViewedCluster : testing::Test {
     listed.push_back({name, name + ":7"});
   }
   MemberView connected(bool follows_members) {
-    MemberView view(fields, {{"c", 7}, {"a", 7}, {"b", 7}}, follows_members, [this](const std::vector<live::Endpoint>& addresses) {
-      std::vector<Result<MemberReport>> answers;
-      for (const live::Endpoint& address : addresses) {
-        answers.emplace_back(Error::environment("refused"));
-        if (!reports.contains(address.host)) continue;
-        reports[address.host].members = listed;
-        answers.back() = reports[address.host];
-      }
-      return answers;
-    });
+    MemberView view(fields, {{"c", 7}, {"a", 7}, {"b", 7}}, follows_members,
+                    [this](const std::vector<live::Endpoint>& addresses) {
+                      std::vector<Result<MemberReport>> answers;
+                      for (const live::Endpoint& address : addresses) {
+                        answers.emplace_back(Error::environment("refused"));
+                        if (!reports.contains(address.host)) continue;
+                        reports[address.host].members = listed;
+                        answers.back() = reports[address.host];
+                      }
+                      return answers;
+                    });
     EXPECT_TRUE(view.connect(now).ok());
     return view;
   }
   void watch(MemberView& view, int seconds) {
     for (int n = 0; n < seconds; ++n) view.refresh(now += std::chrono::seconds(1));
   }
-  static bool may_pass(const MemberView& view) { return std::ranges::none_of(view.unexamined(), &live::Unexamined::is_required); }
+  static bool may_pass(const MemberView& view) {
+    return std::ranges::none_of(view.unexamined(), &live::Unexamined::is_required);
+  }
 
   StatusDescription fields;
   std::map<std::string, MemberReport> reports;
