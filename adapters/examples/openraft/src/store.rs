@@ -238,7 +238,13 @@ impl RaftStateMachine<Types> for Machine {
         let state: State =
             serde_json::from_slice(bytes.get_ref()).map_err(|e| StorageIOError::read_snapshot(None, &e))?;
         println!("installing a snapshot at {:?}", state.applied.index());
-        self.save(&state)?;
+        self.save(&state).inspect_err(|error| {
+            // The library cannot stop on this error while its call of `purge` waits for the snapshot.
+            if option("purge") == "after-snapshot" {
+                eprintln!("Error: {error}");
+                std::process::exit(1)
+            }
+        })?;
         Ok(*self.state.lock().unwrap() = state)
     }
     async fn get_current_snapshot(&mut self) -> Stored<Option<Snapshot<Types>>> {
