@@ -47,6 +47,7 @@ void Reader::see_fault(const Event& note) {
   if (kind == bit_flip || kind == FaultKind::truncate || kind == wipe || kind == fsync_error)
     checker_.suspend_all("a fault destroyed data that a node had stored");
   if (kind == packet && !parameters.get("corrupt").is_null()) checker_.suspend_all("a fault corrupted messages");
+  if (kind == upgrade) checker_.suspend(RaftRule::one_entry, "another version may encode an entry differently");
 
   // An invocation may leave the choice of its nodes to the world.
   const auto victims = stored_fields::strings_in<std::set<std::string>>(note.value.get("nodes"));

@@ -50,6 +50,7 @@ EpisodeClients::EpisodeClients(const WorkloadInfo& workload, bool deletes, Nodes
                       (workload.objects == Objects::values || workload.objects == Objects::sets)),
       has_sets_(workload.objects == Objects::sets),
       has_strings_(workload.model == "kv"),
+      swaps_(workload.model == "cas-register"),
       deletes_(deletes),
       nodes_(std::move(nodes)),
       most_per_node_(std::min(most_per_node, most_addressed_clients / nodes_.size())) {}
@@ -128,6 +129,10 @@ Event EpisodeClients::invocation_of(const ClientRequest& request) {
   if (request.kind == read) return {.f = has_strings_ ? "get" : "read", .key = key};
   if (has_sets_) return {.f = "add", .key = key, .value = ++last_value_};
   if (request.kind == remove && deletes_) return {.f = "delete", .key = key};
+  if (request.kind == ClientRequest::Kind::swap && swaps_) {
+    ++last_value_;
+    return {.f = "cas", .key = key, .value = Value::list({last_value_ - 1, last_value_})};
+  }
   if (!has_strings_) return {.f = "write", .key = key, .value = ++last_value_};
   return {.f = request.kind == append ? "append" : "put", .key = key, .value = fmt::format("{},", ++last_value_)};
 }
@@ -223,8 +228,8 @@ void EpisodeClients::complete(const Event& completion) {
   if (is_ok && request.kind == ClientRequest::Kind::read) ignoring_reads_.erase(flight.mapped().node);
   if (!is_ok && request.effort == ClientRequest::Effort::until_ok && completion.error().is_string())
     last_error_ = clip(completion.error().as_text(), 200);
-  const bool is_repeated =
-      request.effort == ClientRequest::Effort::until_ok || completion.error() == Value(no_value_yet);
+  const bool is_repeated = request.effort == ClientRequest::Effort::until_ok ||
+                           (request.kind == ClientRequest::Kind::read && completion.error() == Value(no_value_yet));
   if (is_awaited(request)) conclude(request, is_ok || !is_repeated, completion.time);
 }
 

@@ -24,7 +24,8 @@ struct Receipt {
 };
 
 struct ClientRequest {
-  enum class Kind : std::uint8_t { read, put, append, remove };
+  // A `swap` expects the value that was last sent to any key. It is a `put` if the workload has no compare-and-set.
+  enum class Kind : std::uint8_t { read, put, append, remove, swap };
   enum class Effort : std::uint8_t {
     if_free,   // it is dropped unless its node has a client to spare, and nothing waits for it
     backlog,   // the same, and counted by unanswered_backlog()
@@ -104,7 +105,7 @@ class EpisodeClients {
   Event invocation_of(const ClientRequest& request);
   void conclude(ClientRequest request, bool is_over, Instant now);
 
-  const bool has_operations_, has_sets_, has_strings_, deletes_;
+  const bool has_operations_, has_sets_, has_strings_, swaps_, deletes_;
   const Nodes nodes_;
   const std::size_t most_per_node_;
   std::list<ClientRequest> waiting_;

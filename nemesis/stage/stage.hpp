@@ -37,7 +37,7 @@ struct Setting {
   std::vector<std::string> files = {};  // see EpisodeFaults
   std::vector<std::uint64_t> filler_keys = {};
   std::uint64_t deleted_key = 0, overwritten_key = 0;  // both have a value
-  bool is_spare_free = false, sees_positions = false, do_followers_write = false;
+  bool is_spare_free = false, sees_positions = false, do_followers_write = false, do_followers_read = false;
   bool sees_digests = false, sees_members = false;
   bool takes_snapshots_often = false;  // see PlayerOptions for these three
   bool changes_members_directly = false;

@@ -107,6 +107,43 @@ void Scenario::write(const Node& node, int count) {
   });
 }
 
+void Scenario::write_each_kind(const Node& leader) {
+  add([=](Stage& stage) {
+    const auto send = [=, &stage](Request::Kind kind, std::uint64_t key) {
+      const auto effort = kind == Request::Kind::swap ? Request::Effort::once : Request::Effort::until_ok;
+      stage.then([=, &stage] { stage.clients().send({kind, key, *leader, effort}); });
+      stage.require([&stage] { return stage.clients().is_done(); }, stage.patience(8), *leader + " committed no write");
+    };
+    std::vector<std::uint64_t>& keys = stage.state().keys;
+    const std::size_t first = keys.size();
+    for (const auto kind : {Request::Kind::put, Request::Kind::remove, Request::Kind::swap, Request::Kind::append}) {
+      send(Request::Kind::put, keys.emplace_back(stage.clients().fresh_key()));
+      send(kind, keys.back());
+    }
+    send(Request::Kind::swap, keys[first]);  // Its condition does not hold.
+    stage.then([=, &stage] { stage.tell(*leader + " acknowledges writes of each kind."); });
+  });
+}
+
+// If a node fails, the test ends here, and its audit asks the same of the cluster as it is.
+void Scenario::ask_each_node() {
+  add([](Stage& stage) {
+    const std::uint64_t written = stage.state().keys.back();
+    for (const NodeName& node : stage.setting().nodes) {
+      if (stage.setting().do_followers_read)
+        stage.clients().send({.key = written, .node = node, .counts = Request::Counts::value});
+      if (stage.setting().do_followers_write)
+        stage.clients().send({Request::Kind::put, stage.clients().fresh_key(), node});
+    }
+    stage.require([&stage] { return stage.clients().is_done(); }, stage.patience(12),
+                  "not every node served its clients");
+  });
+}
+
+void Scenario::read_keys(const Node& leader) {
+  add([=](Stage& stage) { read_all_keys(stage, *leader); });
+}
+
 void Scenario::offer(const Node& leader, int count) {
   add([=](Stage& stage) { offer_writes(stage, *leader, count, Request::Counts::acknowledgement); });
 }

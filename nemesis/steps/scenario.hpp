@@ -200,6 +200,12 @@ class Scenario {
   void expose(const Node& node);
   // The node is elected unless it leads, commits a write with all others, and is read. It returns whoever has won.
   Node lead_and_read(const Node& node);
+  // REQUIRES: the leader has just acknowledged a write.
+  void read_keys(const Node& leader);
+  // Keys are overwritten, deleted, swapped and appended to, as far as the workload can do that.
+  void write_each_kind(const Node& leader);
+  // Each node has to serve the requests that it usually does.
+  void ask_each_node();
   // Opens the gate for good, and cuts the node off by an ordinary partition. The others owe a write in time.
   void require_progress_without(const Node& node);
   void require_progress_of(const Group& majority);

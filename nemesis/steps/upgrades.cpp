@@ -34,7 +34,6 @@ void Scenario::require_first_version() {
 void Scenario::change_version(const Node& node, std::size_t version) {
   needs_.stories = 4;
   needs_.basics.insert(Basic::restart);
-  settle();
   if (!decisive(Fact::upgraded)) return restart(node);
   needs_.groups.insert("upgrade");
   add([=](Stage& stage) { restart_as(stage, *node, version); });
@@ -53,6 +52,7 @@ void Scenario::upgrade_to_last_version() {
     Scenario rest;
     for (std::size_t version = 3; version <= stage.setting().versions; ++version) {
       for (const Node& node : group_of(stage.setting().nodes)) {
+        rest.settle();
         rest.change_version(node, version);
         rest.lead_and_read(node);
       }

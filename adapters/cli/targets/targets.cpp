@@ -114,6 +114,8 @@ std::string whole_path_of(const std::string& name) {
   std::error_code ignored;
   auto found = live::program_in(name);
   if (!found) found = live::program_in(std::filesystem::absolute(name, ignored));
+  if (!found)
+    found = live::program_in(name, std::filesystem::read_symlink("/proc/self/exe", ignored).parent_path().string());
   return found ? std::filesystem::absolute(*found, ignored).string() : "";
 }
 

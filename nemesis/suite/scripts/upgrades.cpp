@@ -4,19 +4,30 @@
 namespace faultline::suite {
 namespace {
 
-// Each node has some writes only in a snapshot, and later ones in its log.
 void store_data(Scenario& t, const Node& leader) {
   const Node a = t.other({leader}), b = t.other({leader, a});
-  t.write(leader, 6);
+  t.write_each_kind(leader);
   t.settle();
   if (t.has("snapshot")) t.write_for_snapshot(leader, {leader, a, b});
-  t.write(leader, 3);
+}
+
+// The follower changes its version while a majority has the last writes only in the follower's log. A leader would repair
+// whatever that version fails to read. In the end the follower leads.
+void change_as_only_copy(Scenario& t, const Node& leader, const Node& follower, void (Scenario::*change)(const Node&)) {
+  const Node third = t.other({leader, follower});
+  t.talk({leader, follower});
+  t.write_each_kind(leader);
+  t.talk({follower, third});
+  (t.*change)(follower);
+  t.read_keys(t.carry_on({follower, third}));
+  t.lead_and_read(follower);
+  t.ask_each_node();
 }
 
 // The follower misses writes, and gets them from the other version. Then it shows what it has.
 void catch_up_across_versions(Scenario& t, const Node& leader, const Node& follower) {
   t.talk({leader, t.other({leader, follower})});
-  t.write(leader, 3);
+  t.write_each_kind(leader);
   // A follower that timed out meanwhile could depose the leader, and be brought up to date by its own version.
   t.kill(follower);
   if (t.has("snapshot")) t.outgrow(leader, follower);
@@ -24,35 +35,34 @@ void catch_up_across_versions(Scenario& t, const Node& leader, const Node& follo
   t.talk_all();
   t.start(follower);
   t.lead_and_read(follower);
+  t.ask_each_node();
 }
 
-// A node is read right after its upgrade, since a snapshot from another one would repair it.
 void rolling_upgrade(Scenario& t) {
   const auto [leader, first, second] = t.cluster();
   t.require_first_version();
   store_data(t, leader);
-  t.upgrade(first);
-  t.lead_and_read(first);
+  change_as_only_copy(t, leader, first, &Scenario::upgrade);
   catch_up_across_versions(t, first, second);
   catch_up_across_versions(t, second, first);
-  for (const Node& node : {leader, second}) {
-    t.upgrade(node);
-    t.lead_and_read(node);
-  }
+  change_as_only_copy(t, first, second, &Scenario::upgrade);
+  change_as_only_copy(t, second, leader, &Scenario::upgrade);
   t.upgrade_to_last_version();
   t.restart_all(/*cuts_power=*/false);
 }
 
 void rollback(Scenario& t) {
-  const Node leader = t.cluster().front();
+  const auto [leader, first, second] = t.cluster();
   t.require_first_version();
   store_data(t, leader);
-  for (const Node& node : t.all()) t.upgrade(node);
-  store_data(t, t.lead_and_read(leader));
   for (const Node& node : t.all()) {
-    t.roll_back(node);
-    t.lead_and_read(node);
+    t.settle();
+    t.upgrade(node);
   }
+  store_data(t, t.lead_and_read(leader));
+  change_as_only_copy(t, leader, first, &Scenario::roll_back);
+  change_as_only_copy(t, first, second, &Scenario::roll_back);
+  change_as_only_copy(t, second, leader, &Scenario::roll_back);
 }
 
 }  // namespace
