@@ -43,6 +43,7 @@ std::string_view circumstance_name(Circumstance circumstance) {
   switch (circumstance) {
     case Circumstance::amnesia: return "amnesia";
     case Circumstance::deposed_leader: return "deposed-leader";
+    case Circumstance::upgraded: return "upgraded";
     case Circumstance::outgoing_writer: return "outgoing-writer";
     case Circumstance::new_leader: return "new-leader";
     case Circumstance::restarted: return "restarted";
@@ -83,6 +84,7 @@ std::vector<Circumstance> circumstances_of(const History& history, const Roles& 
     const bool explains_loss = losses.is_lost(wrong) && (rollback->has_undone_entries || !may_have_ended_with_term);
     if (has_lost_file || explains_loss) holding.push_back(Circumstance::amnesia);
   }
+  if (losses.upgrade_before(wrong) != nullptr) holding.push_back(Circumstance::upgraded);
   if (may_have_ended_with_term && (!is_taking_office || losses.is_lost(wrong)))
     holding.push_back(Circumstance::outgoing_writer);
 
@@ -114,6 +116,7 @@ std::string circumstance_sentence(const History& history, const Roles& roles, co
       if (miss.before.leads) return node + " answered as a deposed leader.";
       return fmt::format("{} answered as a follower of the deposed leader {}.", node,
                          roles.leader(miss.before.term, miss.asked));
+    case Circumstance::upgraded: return "The write was stored before a change of version.";
     case Circumstance::outgoing_writer: return "No read shows the write, and the term in which it was sent has ended.";
     case Circumstance::new_leader: return node + " answered while a new leader took office.";
     case Circumstance::restarted: return node + " answered just after it had restarted.";

@@ -9,6 +9,7 @@ namespace faultline::reports {
 enum class Circumstance : std::uint8_t {
   amnesia,
   deposed_leader,
+  upgraded,
   outgoing_writer,
   new_leader,
   restarted,

@@ -36,6 +36,7 @@ Losses::Losses(const History& history, const ReadAnalysis& reads, const Roles& r
       nodes_.insert(node);
       if (band.may_lose_data()) crashes_[node].push_back(&band);
       if (band.may_lose_data() && band.cuts_power) power_losses_[node].push_back(&band);
+      if (band.kind == FaultKind::upgrade && !band.is_idle) upgrades_[node].push_back(&band);
     }
   }
   for (const WrongRead& wrong : reads.wrong) {
@@ -94,6 +95,30 @@ const FaultBand* Losses::rollback_before(const WrongRead& wrong) const {
     }
   }
   return best;
+}
+
+const FaultBand* Losses::upgrade_before(const WrongRead& wrong) const {
+  if (upgrades_.empty() || wrong.known == none) return nullptr;
+  const std::vector<std::string> sources = sources_of(wrong);
+  const EventIndex answer = history_.completed(wrong.read);
+  const bool was_read = wrong.last_shown != none;
+  if (is_shown_later(history_, wrong) &&
+      node_text(history_, history_.operation_of(wrong.last_shown)) == sources.front())
+    return nullptr;
+  const std::int64_t term = term_at(history_.invoked(wrong.missed));
+  const FaultBand* of_other_node = nullptr;
+  for (const auto& [node, bands] : upgrades_) {
+    const FaultBand* band = last_begun_before(bands, answer);
+    if (band == nullptr || band->from < wrong.known) continue;
+    // Any restart of the leader loses a write that it has not replicated.
+    const Instant began = bounded_time(history_, band->from);
+    const bool has_ended_term =
+        roles_.last_election(began).highest_term == term && band->affected.contains(roles_.leader(term, began));
+    if (std::ranges::count(sources, node) > 0 && (was_read || !has_ended_term)) return band;
+    // While versions are mixed, a node may get a snapshot that it misreads.
+    if (band->to > answer && !has_ended_term) of_other_node = band;
+  }
+  return of_other_node;
 }
 
 // A node that has returned a write has applied the log up to there, unless it crashed or the leader changed since.
@@ -194,7 +219,7 @@ const FaultBand* Losses::fault_before(const WrongRead& wrong, Suspects suspects)
   const std::string writer = node_text(history_, wrong.acknowledged);
   const EventIndex sent = history_.invoked(wrong.acknowledged);
   const std::string leader_of_writer = roles_.leader(term_at(sent), bounded_time(history_, sent));
-  const FaultBand *best = nullptr, *upgrade = nullptr;
+  const FaultBand* best = nullptr;
   std::tuple<bool, bool, bool, bool> best_rank;
   for (const FaultBand& band : bands_) {
     if (band.from > history_.completed(wrong.read)) break;
@@ -202,8 +227,6 @@ const FaultBand* Losses::fault_before(const WrongRead& wrong, Suspects suspects)
     if (wrong.last_shown != none && band.to < wrong.last_shown) continue;  // the write has survived it
     const bool hit_source = std::ranges::find_first_of(sources, band.affected) != sources.end();
     const bool hit_writer = band.affected.contains(writer) || band.affected.contains(leader_of_writer);
-    // Another version may misread any stored write, however old it is.
-    if (band.kind == FaultKind::upgrade && hit_source && band.from > sent) upgrade = &band;
     if (suspects == Suspects::of_reader && !hit_source) continue;
     if (suspects == Suspects::of_writer && (!hit_writer || band.cuts_power)) continue;
     const bool crashed_since = band.may_lose_data() && band.applied > history_.invoked(wrong.acknowledged);
@@ -214,6 +237,7 @@ const FaultBand* Losses::fault_before(const WrongRead& wrong, Suspects suspects)
     best = &band;
     best_rank = rank;
   }
+  const FaultBand* upgrade = upgrade_before(wrong);
   return upgrade != nullptr && (best == nullptr || !best->cuts_power) ? upgrade : best;
 }
 

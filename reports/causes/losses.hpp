@@ -24,6 +24,8 @@ class Losses {
   // Returns a power loss that undid file calls of the answering node, or else of its leader, between the missed write and
   // the answer. It is null if there was none, or if that node has shown the write since. REQUIRES: it missed a write.
   [[nodiscard]] const FaultBand* rollback_before(const WrongRead& wrong) const;
+  // The upgrade between the write and the answer that explains the answer; null if there is none.
+  [[nodiscard]] const FaultBand* upgrade_before(const WrongRead& wrong) const;
   // Whether a later write of the same term was read in a later term. The missed one was then replicated too, since a
   // log has no gaps. REQUIRES: it missed a write.
   [[nodiscard]] bool has_outlived_its_term(const WrongRead& wrong) const;
@@ -57,7 +59,7 @@ class Losses {
   const History& history_;
   const Roles& roles_;
   const std::vector<FaultBand> bands_;
-  FaultsByNode crashes_, power_losses_;
+  FaultsByNode crashes_, power_losses_, upgrades_;
   std::set<std::string> nodes_;
   std::map<std::int64_t, EventIndex>
       last_survivor_;  // by term: the invocation of its last write that a later term read

@@ -57,6 +57,14 @@ class ScriptedCluster {
     }
     return *this;
   }
+  ScriptedCluster& upgrade(const char* node) {
+    const Value fault = Value::map({{"kind", "upgrade"}, {"nodes", Value::list({node})}});
+    for (const char* f : {"start-upgrade", "stop-upgrade"}) {
+      for (const EventType type : {EventType::invoke, EventType::info})
+        record({.type = type, .process = nemesis_process, .f = f, .value = fault});
+    }
+    return *this;
+  }
   ScriptedCluster& ask(const char* node, const std::string& f, const Value& value, EventType end = EventType::ok) {
     Event event{.process = clients_++, .f = f, .key = key_, .value = f == "read" || f == "get" ? Value() : value};
     record(event);
@@ -316,6 +324,15 @@ TEST(LostWrite, ThatIsOverwrittenBeforeItIsProvedBelongsToTheProvedOne) {
     EXPECT_EQ(cluster.causes(), Causes{"lost-write: other"}) << asked;
     EXPECT_TRUE(cluster.sentence().starts_with("Acknowledged write 4 is gone.")) << cluster.sentence();
   }
+}
+
+TEST(LostWrite, IsBlamedOnAnUpgradeUnlessThatOnlyEndedTheTermOfItsWriter) {
+  ScriptedCluster cluster;
+  cluster.write("n1", 1).write("n1", 2);
+  EXPECT_EQ(ScriptedCluster(cluster).upgrade("n2").elect("n2", 2, {"n1", "n3"}).read_everywhere(1).causes(),
+            Causes{"lost-write: upgraded"});
+  EXPECT_EQ(cluster.upgrade("n1").elect("n2", 2, {"n1", "n3"}).read_everywhere(1).causes(),
+            Causes{"lost-write: outgoing-writer"});
 }
 
 TEST(LostWrite, OfEachOutgoingLeaderIsOneFindingIfOnlyTheLastIsProved) {
