@@ -49,6 +49,8 @@ constexpr std::array<Question, 3> directed_questions{
     {{"shape", directed_shapes}, {"of", one_way_of}, {"clients", perhaps}}};
 constexpr std::array<Question, 1> target_questions{{{"target", target_words}}};
 constexpr std::array<Question, 2> rolling_questions{{{"target", target_words}, {"size", size_words}}};
+constexpr std::array<Choice, 4> version_words{{{"any", 1}, {"2", 0}, {"3", 0}, {"4", 0}}};
+constexpr std::array<Question, 1> upgrade_questions{{{"to", version_words}}};
 constexpr std::array<Question, 4> clog_questions{
     {{"kind", clog_kinds}, {"links", link_choices}, {"target", target_words}, {"size", size_words}}};
 constexpr std::array<Question, 9> packet_questions{{{"links", link_choices},
@@ -183,8 +185,11 @@ Fault draw_rolling(const Drawing& drawing, Rng& rng) {
 Fault draw_upgrade(const Drawing& drawing, Rng& rng) {
   const std::string_view target = rng.chance(0.5) ? "all" : "minority";
   const auto last = static_cast<std::int64_t>(std::max<std::size_t>(drawing.versions, 2));
-  return fault_with("upgrade",
-                    {{"target", target}, {"to", drawing.first || !drawing.rolls_back ? last : rng.between(1, last)}});
+  std::int64_t version = drawing.first || !drawing.rolls_back ? last : rng.between(1, last);
+  Rng apart = rng.fork("to");  // Stored seeds keep their faults.
+  if (const std::string_view word = Answers(upgrade_questions, drawing, apart)("to"); word != "any")
+    version = std::min<std::int64_t>(std::stoi(std::string(word)), last);
+  return fault_with("upgrade", {{"target", target}, {"to", version}});
 }
 Fault draw_pause(const Drawing& drawing, Rng& rng) {
   return fault_with("pause", {{"target", Answers(target_questions, drawing, rng).target()}});
@@ -383,7 +388,8 @@ constexpr Package all_packages[] = {
     {"kill", "kill", "kills daemons (SIGKILL) and starts them again", target_questions, draw_kill},
     {"rolling", "restart", "restarts daemons (SIGTERM) one after the other, each once the one before is ready",
      rolling_questions, draw_rolling},
-    {"upgrade", "upgrade", "switches to another version of the daemon, node by node", {}, draw_upgrade, false},
+    {"upgrade", "upgrade", "switches to another version of the daemon, node by node", upgrade_questions, draw_upgrade,
+     false},
     {"pause", "pause", "pauses daemons (SIGSTOP) and resumes them", target_questions, draw_pause},
     {"membership",
      "membership",

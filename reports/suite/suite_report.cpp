@@ -179,6 +179,10 @@ Property suite_property(const SuiteReport& report) {
   } else {
     property.lack = report.counts_text() + "; `faultline suite` plays them all";
   }
+  // The test is there only if the user has named a next version.
+  const auto upgrade = std::ranges::find(report.tests, "upgrade", &SuiteTest::name);
+  if (upgrade != report.tests.end() && upgrade->state() != SuiteState::passed && property.findings.empty())
+    (property.lack.empty() ? property.evidence : property.lack).insert(0, "no upgrade was played to its end; ");
   return property;
 }
 

@@ -15,14 +15,20 @@ class Upgrades(Rows):
 
     def test_a_version_that_reads_old_snapshots_as_empty_fails(self):
         options = self.upgrade_to('--mistake=empty-snapshot')
-        self.assertRegex(self.sh(f'faultline run {options}', 1), 'after n. was upgraded')
+        self.assertRegex(self.sh(f'faultline run {options}', 1), '(?s)after n. was upgraded.*cause: lost-write: upgraded')
+        self.sh(f'faultline hunt {options} --budget 1m --parallel 1', 1)
         result = json.loads(self.sh(f'faultline suite {options} --test upgrade:snapshot --parallel 1 --json --quiet', 1))
         self.assertEqual(result['tests'][0]['state'], 'failed')
 
     def test_a_migration_that_goes_one_way_fails_only_if_a_rollback_is_promised(self):
         options = self.upgrade_to('--data=v2', 'mkdir v2 && { find . -maxdepth 1 -type f -exec mv {} v2 \\; ; echo moved > wal; }')
         self.sh(f'faultline run {options}')
+        self.sh(f'faultline run {options} --rollback --set nemesis.upgrade.to=2 --set nemesis.upgrade.interval=1s --time-limit 12s')
         self.assertIn('rolled back', self.sh(f'faultline run {options} --rollback 2>&1', 1))
+
+    def test_a_version_that_ignores_the_old_log_fails_although_a_leader_would_repair_it(self):
+        options = self.upgrade_to(first='mkdir migrated && rm wal')
+        self.assertIn('upgraded', self.sh(f'faultline run {options} --workload cas-register', 1))
 
     def test_versions_that_cannot_talk_to_each_other_fail(self):
         self.sh(f'faultline run {self.upgrade_to("--peer=127.0.0.1:1")}', 1)

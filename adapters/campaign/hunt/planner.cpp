@@ -157,7 +157,8 @@ const char* HuntPlanner::scripted_stage(std::uint64_t number, Duration left) con
   if (number % (needs_others ? 2 : 8) == 1 || wants_old_cluster(left)) return nullptr;
   if (!suite_.has_next()) return walks_stage;
   // A frequent finding makes the suite slow, and must not keep the walks waiting.
-  return number % 3 == 0 || (suite_.is_next_test_untried() && !has_explored()) ? suite_stage : walks_stage;
+  const bool is_early = number <= 4 || !has_explored();
+  return number % 3 == 0 || (is_early && suite_.is_next_test_untried()) ? suite_stage : walks_stage;
 }
 
 void HuntPlanner::plan_tests(PlannedRun& run, Duration left) {
