@@ -103,6 +103,11 @@ class HandRaft(Rows):
         self.expect(f'{run} --allow-no-effect -- true', 0, '3 of 3 voters.* all read back.* ✓ Members agree')
         self.expect(f'{run} -- sh node stop 2', 1, 'Did not recover n2')
 
+    def test_members_that_it_cannot_see_well_are_not_said_to_be_sound(self) -> None:
+        self.write('system.toml', re.sub(r', (commit|applied|digest) = "/\w+"', '', self.read('system.toml')))
+        self.expect(f'{RUN.removesuffix(",$NET.2:7000")} --allow-no-effect -- true', 0,
+                    'a voter was spare .no endpoint leads to n2.* no member is cut off .add `applied`')
+
     def test_a_description_without_a_status_names_the_keys_to_add_and_spares_a_degraded_cluster(self) -> None:
         self.write('system.toml', re.sub(r'(?m)^(status|transfer) = .*', '', self.read('system.toml')))
         self.expect(f'{RUN} --cluster -- true', 64, 'add `id`, `members` and `voters`')

@@ -48,7 +48,8 @@ std::string voters_text(const DeploymentRecord& record) {
 std::string releases_in(const live::ClusterState& state) {
   std::map<std::string, std::vector<std::string>> members;
   for (const live::MemberState& member : state.members) {
-    if (!member.release.empty()) members[member.release].push_back(member.name);
+    if (!member.release.empty() && !state.obstacles.contains(member.name))
+      members[member.release].push_back(member.name);
   }
   if (members.size() == 1) return members.begin()->first;
   std::vector<std::string> parts;
@@ -148,9 +149,15 @@ Property voters_property(const DeploymentConfig& config, const DeploymentRecord&
     if (record.after.voters() != record.before.voters()) property.evidence = voters_text(record);
     for (const live::MemberState& member : record.after.members) {
       if (member.contact == live::MemberState::Contact::silent)
-        property.evidence += "; " + member.name + " does not serve";
+        property.evidence +=
+            "; " + member.name + (record.after.obstacles.contains(member.name) ? " was not seen" : " does not serve");
       if (member.contact == live::MemberState::Contact::no_endpoint)
         property.evidence += "; " + member.name + " was not reached";
+    }
+    // The list alone answers --expect-voters.
+    if (!config.expected_voters && !doubt_about_spare_voter(record.after).empty()) {
+      property.count = 0;
+      property.lack = "the list has " + std::exchange(property.evidence, {});
     }
   }
   return property;
@@ -279,8 +286,8 @@ std::vector<TestGoal> deployment_goals(const DeploymentRecord& record) {
   note("a count of lost writes", record.why_uncounted);
   if (!record.operated.has_struck) return goals;
   note("that no other run strikes", record.why_unlocked);
-  note("that a voter was spare",
-       record.before.lacks.members.empty() ? record.before.lacks.voters : record.before.lacks.members);
+  note("that a voter was spare", doubt_about_spare_voter(record.before));
+  note("that no member is cut off", record.after.lacks.positions);
   note("the members' releases", record.after.lacks.releases);
   note("the cluster's identity", record.after.lacks.identity);
   return goals;

@@ -200,7 +200,7 @@ bool Operator::await_quiet(Duration time, Duration time_left) {
   if (outcome == Settling::Outcome::unrecovered) record_.missing = settling_.unreported_absences();
   record_.unrest =
       outcome == Settling::Outcome::unrecovered
-          ? "a member was still missing; --recovers-within sets how long to wait"
+          ? "a member or its vote was still missing; --recovers-within sets how long to wait"
           : fmt::format("the run ended before {} had passed without a change; raise --time-limit", to_text(time));
   if (outcome == Settling::Outcome::crash_loop) {
     record_.crash_loop = settling_.crash_loop();
@@ -271,6 +271,8 @@ void Operator::run_command() {
     record_.goals = {required_goal("the command", 1, "it was " + why, "The command was " + why + ".")};
     return print("the command was " + why);
   }
+  if (const std::string doubt = doubt_about_spare_voter(target_.state()); !doubt.empty())
+    print("it is not certain that a voter is spare: " + doubt);
   mark(shown_line(config_.deployment.command));
   const auto ran = execute_command();
   shares_terminal_ = false;

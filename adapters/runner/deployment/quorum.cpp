@@ -26,6 +26,15 @@ Result<void> check_spare_voter(const live::ClusterState& cluster) {
                                         others.empty() ? "" : " (" + join(others, ", ") + ")"));
 }
 
+std::string doubt_about_spare_voter(const live::ClusterState& cluster) {
+  if (!cluster.lacks.members.empty()) return cluster.lacks.members;
+  for (const live::MemberState& member : cluster.members) {
+    if (member.votes() && member.contact == live::MemberState::Contact::no_endpoint)
+      return fmt::format("no endpoint leads to {}, which may be down; name it, or add --cluster", member.name);
+  }
+  return cluster.lacks.voters;
+}
+
 bool has_new_unstarted_voter(const live::ClusterState& before, const live::ClusterState& now) {
   return now.voters() - now.started_voters() > before.voters() - before.started_voters();
 }

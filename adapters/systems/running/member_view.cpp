@@ -312,6 +312,7 @@ live::ClusterState MemberView::state() const {
     lacks.voters = fields_->id.empty() ? "add `id` and `voters` to [node] status" : lack_of_field("id", fields_->id);
   if (newest_.release.empty()) lacks.releases = lack_of_field("release", fields_->release);
   if (newest_.cluster.empty()) lacks.identity = lack_of_field("cluster", fields_->cluster);
+  if (!live::position_of(newest_.status)) lacks.positions = lack_of_field("applied", fields_->applied);
   if (fields_->digest.empty()) lacks.comparison = "add `digest` and `applied` to [node] status";
   return state;
 }

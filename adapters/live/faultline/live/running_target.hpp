@@ -94,7 +94,7 @@ struct ClusterLacks {
   std::string roles = {};
   std::string members = {};  // the endpoints then stand for the members
   std::string voters = {};   // every member then counts as a voter
-  std::string releases = {}, identity = {}, comparison = {};
+  std::string releases = {}, identity = {}, comparison = {}, positions = {};
 };
 
 struct ClusterState {
