@@ -114,7 +114,9 @@ void LiveShrinker::count(const Trial& trial) {
     result_.why_undecided = trial.why;
   }
   const std::size_t left = best_ == nullptr ? timeline_.faults().size() : best_->faults.size();
-  console_.progress(fmt::format("runs: {}  faults left: {}", result_.runs, left));
+  const bool removes_faults = original_.episode.episodes.empty();
+  console_.progress(
+      fmt::format("runs: {}{}", result_.runs, removes_faults ? fmt::format("  faults left: {}", left) : ""));
 
   const std::filesystem::path kept = out_ / fmt::format("other-{}", result_.runs);
   const std::size_t before = result_.others.size();

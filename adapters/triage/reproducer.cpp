@@ -99,7 +99,12 @@ void learn_from_directory(Reproducer& reproducer, const fs::path& directory) {
   const Finding* finding = reproducer.recurrence_in(outcome.findings);
   if (finding == nullptr) return;
   const auto read = read_history_file((directory / "history.jsonl").string(), {.format = Format::jsonl});
-  if (read) reproducer.learn_from(read.value().history, evident_at(*finding));
+  if (!read) return;
+  reproducer.learn_from(read.value().history, evident_at(*finding));
+  // A walk passes whichever of its steps it has left out.
+  const std::vector<ComposedEpisode>& episodes = reproducer.episode.episodes;
+  if (reproducer.steps.empty() && !episodes.empty() && !episodes.back().walk.empty())
+    reproducer.steps = steps_before(read.value().history, evident_at(*finding));
 }
 
 }  // namespace

@@ -95,6 +95,7 @@ Result<Field> field_of(std::string_view part, const std::string& word, Words wor
     if (error == std::errc() && end == word.data() + word.size() && number <= most) return number;
     return Error::bad_input(fmt::format("{} is not a whole number up to {}: {}", part, most, in_quotes(word)));
   } else if constexpr (!std::is_same_v<Field, std::string>) {
+    if (word.empty()) return Error::bad_input("the walk has no steps", "`faultline reference walks` lists them");
     return word == "none" ? Field() : split(word, '+');
   } else {
     return word == "none" ? std::string() : word;

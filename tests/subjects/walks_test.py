@@ -20,6 +20,14 @@ class Walks(Rows):
         self.walk('hold-at:leader:2+write:leader:1+commit-without:leader+recover+each-leads', '', 0)
         self.assertRegex(self.read('runs/latest/history.jsonl'), r'(?s)will be held.*commits a write.*That call of n. was')
 
+    def test_a_step_that_is_never_taken_is_no_pass(self):
+        self.assertIn('it left out or gave up kill:spare', self.walk('restart:other+kill:spare', '', 2))
+
+    def test_an_unshrunk_walk_tells_its_crash_and_keeps_the_steps_that_a_replay_must_take(self):
+        steps = 'outgrow:other+kill-at:other:7+rejoin:other+recover,compaction=snapshot'
+        self.assertRegex(self.walk(steps, '--set mistake=log-before-snapshot', 1), 'is killed before “|That call of')
+        self.assertIn('step 1 (outgrow)', self.sh('faultline replay runs/latest --save regressions; cat regressions/*'))
+
     def test_a_failing_walk_shrinks_to_its_steps_and_tells_whether_it_is_fixed(self):
         self.walk('write:leader:6+pause:partner+start:partner+commit-without:other+wait:1+read+heal+each-leads', '--set mistake=local-reads', 1)
         self.sh('faultline shrink runs/latest --faults --time-limit 100s --parallel 2', 1)

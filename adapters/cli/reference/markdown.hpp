@@ -13,7 +13,9 @@
 
 namespace faultline::cli {
 
-inline std::string as_code(const std::vector<std::string>& words) { return "`" + join(words, "`, `") + "`"; }
+inline std::string as_code(const std::vector<std::string>& words) {
+  return words.empty() ? "" : "`" + join(words, "`, `") + "`";
+}
 
 inline std::string table_row(const std::vector<std::string>& cells) {
   std::string row = "|";

@@ -146,6 +146,18 @@ std::vector<FindingAccount::Step> power_loss_steps(const History& history, const
   return steps;
 }
 
+std::vector<FindingAccount::Step> pending_crash_steps(const History& history, Instant begin, Instant end) {
+  std::vector<FindingAccount::Step> steps;
+  for (const InjectedFault& injected : injected_faults(history)) {
+    const FaultRecord& fault = injected.record;
+    if (fault.kind != FaultKind::crash_point || Instant(injected.asked) >= begin || fault.stop.completed_at < begin)
+      continue;
+    if (const auto step = start_step(history, injected, end))
+      steps.emplace_back(*step).time = std::max(step->time, begin);
+  }
+  return steps;
+}
+
 LastEpisode last_episode_before(const History& history, Instant end) {
   Instant last_fault = Instant::min();
   for (const FaultRecord& fault : fault_records(history)) {

@@ -9,6 +9,9 @@ namespace faultline::runner {
 // Of the faults that began between these times, in no order. A fault that did nothing has none.
 std::vector<FindingAccount::Step> fault_steps(const History& history, Instant begin, Instant end);
 
+// Of the crash points that began before `begin` and had not ended by then.
+std::vector<FindingAccount::Step> pending_crash_steps(const History& history, Instant begin, Instant end);
+
 // Returns the power losses of these nodes until then, in order. Of many it keeps the last, but rather those that undid a
 // file than a write, and rather those than none.
 std::vector<FindingAccount::Step> power_loss_steps(const History& history, const std::vector<std::string>& nodes,

@@ -65,6 +65,7 @@ class AccountWriter {
   void add_test(const PlayedTest& test) {
     steps_.insert(steps_.end(), test.steps.begin(), test.steps.end());
     begin_ = test.steps.back().time + Duration(1);
+    for (Told& step : pending_crash_steps(history_, begin_, end_)) add(std::move(step));
     for (const FaultRecord& fault : fault_records(history_)) {
       if (fault.kind_name == "gate" && fault.stop.invoked != none)
         add({fault.stop.invoked_at, {}, "", "The test ends, and all messages pass again"});

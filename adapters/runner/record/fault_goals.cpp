@@ -10,8 +10,8 @@
 #include <algorithm>
 #include <map>
 
+#include "episodes/episode_goals.hpp"
 #include "history/base/phrases.hpp"
-#include "nemesis/episodes/situations.hpp"
 #include "nemesis/unknown_request.hpp"
 #include "schedule_file.hpp"
 
@@ -129,9 +129,10 @@ std::vector<TestGoal> goals_of_group(const std::string& group, const FaultConfig
   for (const FaultAttempt& attempt : made.all) {
     if (belongs_to(attempt, group, faults)) attempts.push_back(&attempt);
   }
-  // A test may have disks supervised only to watch them. Its own result says whether it was reached.
-  const auto is_test = [](const ComposedEpisode& episode) { return !episode.test.empty(); };
-  if (attempts.empty() && faults.has_episodes() && std::ranges::all_of(faults.schedule->episodes, is_test)) return {};
+  // A test may have disks supervised only to watch them, and a walk may leave steps out. Both have goals of their own.
+  if (attempts.empty() && faults.has_episodes() &&
+      std::ranges::all_of(faults.schedule->episodes, &ComposedEpisode::is_scripted))
+    return {};
   TestGoal goal = goal_of_attempts(group, attempts);
   const bool is_beyond_chance =
       std::ranges::none_of(attempts, was_injected) || goal.attempts >= TestGoal::faults_beyond_chance;
@@ -171,40 +172,6 @@ TestGoal goal_of_schedule(const FaultConfig& faults, const FaultAttempts& made) 
   // A generated schedule has triggers that may never come, and reaches beyond the end of its run.
   if (faults.is_sampled || !faults.prepared.empty()) goal.need = TestGoal::Need::listed;
   if (faults.required == RequiredFaults::each) goal.need = TestGoal::Need::required;
-  return goal;
-}
-
-// A cluster is upgraded only once, by the first variant that applies to it.
-bool has_substitute(const composed::EpisodeRecord& record, const std::vector<composed::EpisodeRecord>& all) {
-  const auto is_substitute = [&](const composed::EpisodeRecord& other) {
-    return other.episode.test == record.episode.test && other.why_unreached().empty();
-  };
-  return record.test_result && record.test_result->reach == composed::TestResult::Reach::inapplicable &&
-         std::ranges::count(groups_of(record.episode), "upgrade") > 0 && std::ranges::any_of(all, is_substitute);
-}
-
-std::optional<TestGoal> goal_of_upgraded_snapshots(const History& history) {
-  const std::vector<composed::EpisodeRecord> records = composed::episode_records(history);
-  if (records.empty() || !has_substitute(records.front(), records)) return std::nullopt;
-  return TestGoal{
-      .area = TestGoal::Area::fault, .name = "an upgrade with snapshots", .reason = records.front().why_unreached()};
-}
-
-TestGoal goal_of_episodes(const FaultConfig& faults, const History& history) {
-  const std::vector<composed::EpisodeRecord> records = composed::episode_records(history);
-  const auto passed = std::ranges::count_if(records, [](const auto& record) { return record.ended != no_time; });
-  const bool is_each_required = faults.required == RequiredFaults::each;
-  TestGoal goal{TestGoal::Area::fault, "episodes", is_each_required ? faults.schedule->episodes.size() : records.size(),
-                static_cast<std::uint64_t>(passed)};
-  if (is_each_required) goal.need = TestGoal::Need::required;
-  if (goal.count < (is_each_required ? goal.attempts : 1))
-    goal.reason = fmt::format("the run ended before episode {} had passed its audits", goal.count + 1);
-  for (const composed::EpisodeRecord& record : records) {
-    if (!is_each_required || record.ended == no_time || record.why_unreached().empty()) continue;
-    if (has_substitute(record, records)) continue;
-    --goal.count;
-    goal.reason = record.why_unreached();
-  }
   return goal;
 }
 
@@ -330,8 +297,7 @@ FaultEvidence fault_evidence(const RunConfig& config, const History& history) {
   for (const std::string& group : faults.packages)
     std::ranges::move(goals_of_group(group, faults, made), std::back_inserter(evidence.goals));
   if (faults.schedule && !faults.schedule->decisions.empty()) evidence.goals.push_back(goal_of_schedule(faults, made));
-  if (faults.has_episodes()) evidence.goals.push_back(goal_of_episodes(faults, history));
-  if (const auto snapshots = goal_of_upgraded_snapshots(history)) evidence.goals.push_back(*snapshots);
+  std::ranges::move(episode_goals(config, history), std::back_inserter(evidence.goals));
   if (const auto actions = goal_of_scheduled_actions(faults, made)) evidence.goals.push_back(*actions);
   if (const auto leader = goal_of_leader(config, made)) evidence.goals.push_back(*leader);
   if (const auto writes = goal_of_writes(history, made)) evidence.goals.push_back(*writes);
