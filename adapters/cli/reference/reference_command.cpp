@@ -98,6 +98,7 @@ constexpr std::pair<std::string_view, std::string_view> fault_key_meanings[] = {
     {"clock", "The clock that is changed"},
     {"change", "How the clock is changed"},
     {"interrupt", "Whether the node is killed during the action"},
+    {"to", "The number of the version that the nodes change to"},
     {"pattern", "How the load of the clients is changed"},
     {"mechanism", "How the fault is injected"}};
 
