@@ -69,7 +69,7 @@ std::vector<HelpLayout> testing_layouts() {
        {{"clean up after a run that was killed", "faultline doctor --heal"},
         {"list the faults that work on this machine", "faultline doctor"}},
        {{common_heading, "system target heal"},
-        {"Testing a description", "check-client set nodes operation-timeout compose nodes-of"},
+        {"Testing a description", "check-client upgrade-to set nodes operation-timeout compose nodes-of"},
         {"Other machines", "inventory yes endpoints cacert user"}}},
   };
 }
