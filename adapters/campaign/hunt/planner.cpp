@@ -233,7 +233,10 @@ PlannedRun HuntPlanner::next(Duration left) {
   const std::uint64_t number = ++state_.runs_begun;
   Rng rng = Rng(state_.seed).fork("run").fork(number);
   PlannedRun run{.spec = {.target = matrix_.hunt->target, .seed = rng.next() >> 33}, .stage = sampled_stage};
-  if (!first_runs_.empty()) {
+  if (number == 1 && suite_.has_next() && state_.suite.front().test == "upgrade") {
+    run.stage = suite_stage;  // A short hunt may have no second run.
+    plan_tests(run, left);
+  } else if (!first_runs_.empty()) {
     std::tie(run.stage, run.spec.options) = std::move(first_runs_.front());
     first_runs_.pop_front();
   } else if (const std::string group = take_owed_group(); !group.empty()) {

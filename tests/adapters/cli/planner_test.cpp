@@ -72,13 +72,13 @@ TEST(HuntPlanner, EveryOtherRunPlaysTheSuiteUntilItIsThrough) {
   EXPECT_EQ(sizes, "-4-5----");
 }
 
-std::vector<PlannedRun> runs_of_raft(const SuiteOffer& system, std::size_t count) {
+std::vector<PlannedRun> runs_of_raft(const SuiteOffer& system, std::size_t count, const char* test = "figure-8") {
   const Matrix matrix = hunt_of("5m");
   const FindingTally tally(matrix, "2026-01-01", ".");
   HuntState state;
   HuntPlanner planner(matrix, state, tally,
                       {.workloads = {"register"},
-                       .suite = {{.test = "figure-8", .variant = "plain"}},
+                       .suite = {{.test = test, .variant = "plain"}},
                        .suite_options = {{"workload", "register"}},
                        .to_walks = system});
   std::vector<PlannedRun> runs(count);
@@ -92,6 +92,12 @@ TEST(HuntPlanner, ARaftGetsTheSuiteAndThenMostlyWalks) {
   EXPECT_EQ(stages, "-swwwwww-w");
 }
 
+TEST(HuntPlanner, AnUpgradeComesBeforeAnyOtherRun) {
+  const std::vector<PlannedRun> runs = runs_of_raft({}, 2, "upgrade");
+  EXPECT_EQ(runs[0].stage, suite_stage);
+  EXPECT_EQ(runs[1].stage, usual_stage);
+}
+
 TEST(HuntPlanner, NoWalkHasWhatTheDescriptionRulesOut) {
   SuiteOffer system{.size_lacks = {{1, "no"}, {4, "no"}, {5, "no"}}, .reads_lack = "no"};
   for (const char* group : {"power", "slow-sync", "membership"}) system.group_lacks[group] = "no";
@@ -99,7 +105,8 @@ TEST(HuntPlanner, NoWalkHasWhatTheDescriptionRulesOut) {
     if (!run.tests) continue;
     EXPECT_EQ(run.spec.options.at("nodes"), "3");
     for (const ComposedEpisode& walk : run.tests->schedule.episodes) {
-      for (const std::string& group : groups_of(walk)) EXPECT_FALSE(system.group_lacks.contains(group)) << to_text(walk);
+      for (const std::string& group : groups_of(walk))
+        EXPECT_FALSE(system.group_lacks.contains(group)) << to_text(walk);
       EXPECT_EQ(to_text(walk).find("read"), std::string::npos) << to_text(walk);
     }
   }
