@@ -1,8 +1,8 @@
 // The goals of a run that plays episodes, tests or walks: whether it has played what it was to. Pure.
 #pragma once
 
+#include <faultline/goals.hpp>
 #include <faultline/history.hpp>
-#include <faultline/tested.hpp>
 
 #include "run_config.hpp"
 
