@@ -45,7 +45,8 @@ ShrunkEpisodes shrunk_walk(const WalkSteps& steps, const WalkSteps& cause, bool 
     EpisodeTrial trial;
     for (std::size_t n = 0, seen = 0; n < walks.size() && !trial.has_recurred; ++n) {
       if (!remembers) seen = 0;
-      for (const std::string& step : trial.played.emplace_back(walks[n]).walk) seen += seen < cause.size() && step == cause[seen] ? 1 : 0;
+      for (const std::string& step : trial.played.emplace_back(walks[n]).walk)
+        seen += seen < cause.size() && step == cause[seen] ? 1 : 0;
       trial.has_recurred = seen == cause.size();
     }
     return trial;
@@ -69,7 +70,8 @@ TEST(EpisodeShrinker, LeavesExactlyTheStepsOfAWalkThatTheBugNeeds) {
 
 TEST(EpisodeShrinker, TakesNoWalkThatFailedOnlyByWhatAnotherHadLeft) {
   const WalkSteps cause{"silence", "heal"};
-  const WalkSteps left = shrunk_walk({"silence", "read", "drop", "heal"}, cause, /*remembers=*/true).episodes.at(0).walk;
+  const WalkSteps left =
+      shrunk_walk({"silence", "read", "drop", "heal"}, cause, /*remembers=*/true).episodes.at(0).walk;
   for (const std::string& step : cause) EXPECT_EQ(std::ranges::count(left, step), 1);
 }
 

@@ -34,7 +34,8 @@ class ToyCluster {
                   {.nodes = {"n1", "n2", "n3"},
                    .spares = {"n4"},
                    .workload = find_workload("kv-append").value(),
-                   .deletes = true, .compares_digests = has_digests},
+                   .deletes = true,
+                   .compares_digests = has_digests},
                   watch);
     History history;
     const auto record = [&](Event event) {

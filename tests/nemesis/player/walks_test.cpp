@@ -50,14 +50,20 @@ TEST(Walks, SampledOnesUseEveryStepEndWithADemandAndAreReadBackFromTheirText) {
 TEST(Walks, NoneHasAFaultThatTheSystemDoesNotTake) {
   for (const char* group : {"kill", "power", "disk", "membership", "transfer", "pause"}) {
     suite::WalkSampler sampler = sampler_without(group, 2);
-    for (int n = 0; n < 30; ++n) EXPECT_EQ(std::ranges::count(groups_of({.walk = sampler.sample_walk()}), group), 0) << group;
+    for (int n = 0; n < 30; ++n)
+      EXPECT_EQ(std::ranges::count(groups_of({.walk = sampler.sample_walk()}), group), 0) << group;
   }
 }
 
 TEST(Walks, AMistakeInOneIsRefusedWithItsReason) {
-  const std::map<std::string, std::string> reasons{{"walk=isolat:leader", "isolate"}, {"walk=isolate", "isolate:NODE"}, {"walk=isolate:n1", "partner"},
-      {"walk=wait:0", "from 1 to 500"}, {"walk=heal++heal", "step of a walk"}, {"walk=script:3", "needs a test"},
-      {"walk=progress-without:other+heal", "no step can follow"}, {"walk=heal,disruption=kill", "no effect"}};
+  const std::map<std::string, std::string> reasons{{"walk=isolat:leader", "isolate"},
+                                                   {"walk=isolate", "isolate:NODE"},
+                                                   {"walk=isolate:n1", "partner"},
+                                                   {"walk=wait:0", "from 1 to 500"},
+                                                   {"walk=heal++heal", "step of a walk"},
+                                                   {"walk=script:3", "needs a test"},
+                                                   {"walk=progress-without:other+heal", "no step can follow"},
+                                                   {"walk=heal,disruption=kill", "no effect"}};
   for (const auto& [text, reason] : reasons) {
     const auto read = parse_episode(text);
     ASSERT_FALSE(read.ok()) << text;
@@ -72,15 +78,17 @@ TEST(Walks, ADeposedLeaderBecomesTheOtherFollower) {
 
 TEST(Walks, AStepThatCannotBeTakenIsNotCountedAndTheNextOneFollows) {
   // No election comes of the gate's orders here, the spare node never joins, and a dead node cannot be paused.
-  const EpisodeRecord record = record_of_walk(parse_episode("walk=candidate-without:leader+isolate:spare+kill:other+pause:other+heal").value());
+  const EpisodeRecord record =
+      record_of_walk(parse_episode("walk=candidate-without:leader+isolate:spare+kill:other+pause:other+heal").value());
   std::vector<std::size_t> taken;
   for (const auto& [index, time] : record.walk_steps) taken.push_back(index);
   EXPECT_EQ(taken, (std::vector<std::size_t>{2, 4}));
 }
 
 TEST(Walks, AnInsertedStepComesWithinTheScript) {
-  EXPECT_TRUE(story_of_walk("test=lone-write,walk=script:2+restart:other+script-rest")
-                  .starts_with("n2 leads term 1. All links are cut. n1 is killed. n1 runs again. n2 is sent one write."));
+  EXPECT_TRUE(
+      story_of_walk("test=lone-write,walk=script:2+restart:other+script-rest")
+          .starts_with("n2 leads term 1. All links are cut. n1 is killed. n1 runs again. n2 is sent one write."));
 }
 
 // Shrinking and users make lists that the grammar would not.
