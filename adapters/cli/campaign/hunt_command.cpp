@@ -143,8 +143,13 @@ Result<campaign::HuntOffer> offer_of(campaign::Matrix& matrix, Console& console)
 fs::path directory_of(const campaign::Matrix& matrix, const campaign::Shard& shard, const Settings& settings) {
   if (settings.given("out")) return settings.text("out");
   const fs::path parent = fs::path("hunts") / matrix.name;
-  return unfinished_hunt_in(parent, matrix, shard)
-      .value_or(parent / (utc_compact() + (shard.whole() ? "" : fmt::format("-{}", shard.index + 1))));
+  if (const auto unfinished = unfinished_hunt_in(parent, matrix, shard)) return *unfinished;
+  const std::string name = utc_compact() + (shard.whole() ? "" : fmt::format("-{}", shard.index + 1));
+  fs::path directory = parent / name;
+  // Another hunt may have begun in the same second.
+  std::error_code ignored;
+  for (int n = 2; fs::exists(directory, ignored); ++n) directory = parent / fmt::format("{}.{}", name, n);
+  return directory;
 }
 
 Result<campaign::HuntState> state_in(const fs::path& directory, const campaign::Matrix& matrix,

@@ -224,4 +224,6 @@ time-limit = "1s"
     def test_a_hunt_that_has_injected_no_fault_is_not_clean_and_one_that_cannot_start_stops(self):
         self.expect('faultline hunt --system . --time-limit 1ms --parallel 1 --budget 300ms', 2, 'Too few runs with faults')
         self.edit('system.toml', '"store.py", "serve"', '"-c", "exit(1)"')
+        # The first hunt's name is taken, in whichever second the next one begins.
+        self.sh('cd hunts/store; first=$(ls | head -n 1); for n in $(seq 0 9); do ln -sT $first $(date -u -d "$n sec" +%Y%m%dT%H%M%SZ) || :; done')
         self.expect('faultline hunt --system . --budget 10m', 3, 'the system cannot be run')
