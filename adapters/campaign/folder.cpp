@@ -32,7 +32,7 @@ Result<ResultsHeader> read_header(const fs::path& path, const std::string& line)
     return Error::bad_input(fmt::format("{}:1: this is not the results file of a campaign", path.string()),
                             "name another directory");
   return ResultsHeader{object.value("plan", ""), object.value("shard", ""), object.value("began", ""),
-                       object.value("tested", "")};
+                       object.value("tested", ""), object.value("commit", "")};
 }
 
 Result<void> write_all(int file, const fs::path& path, std::string_view bytes) {
@@ -48,10 +48,17 @@ Result<void> write_all(int file, const fs::path& path, std::string_view bytes) {
 
 }  // namespace
 
+void ResultsHeader::add_shard(const ResultsHeader& other) {
+  matrix = other.matrix;
+  if (began.empty() || other.began < began) began = other.began;
+  if (commit.find(other.commit) == std::string::npos) commit += (commit.empty() ? "" : " and ") + other.commit;
+}
+
 std::string results_header(const ResultsHeader& header, const std::string& name) {
   nlohmann::ordered_json object{
       {"schema", 1}, {"campaign", name}, {"plan", header.matrix}, {"shard", header.shard}, {"began", header.began}};
   if (!header.tested.empty()) object["tested"] = header.tested;
+  if (!header.commit.empty()) object["commit"] = header.commit;
   return object.dump() + "\n";
 }
 
@@ -121,7 +128,7 @@ Result<CampaignFolder> CampaignFolder::open(const fs::path& path, const Matrix& 
   if (::ftruncate(folder.file_, static_cast<off_t>(folder.size_)) != 0)
     return cannot(results, "truncate its incomplete last line");
   if (folder.size_ == 0) {
-    folder.header_ = {matrix.hash, shard.text(), utc, matrix.tested};
+    folder.header_ = {matrix.hash, shard.text(), utc, matrix.tested, matrix.commit};
     if (auto copied = write_file(path / "campaign.toml", toml); !copied) return copied.error();
     const std::string line = results_header(folder.header_, matrix.name);
     if (auto written = write_all(folder.file_, results, line); !written) {

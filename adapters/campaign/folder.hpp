@@ -26,7 +26,10 @@ namespace faultline::campaign {
 struct ResultsHeader {
   std::string matrix, shard, began;  // hash; "2/4" or empty; "2026-11-20 02:14:06 UTC"
   std::string tested = {};           // see Matrix; empty in what earlier versions and `merge` wrote
+  std::string commit = {};           // see Matrix
 
+  // For the header of a merged campaign.
+  void add_shard(const ResultsHeader& other);
   [[nodiscard]] bool has_tested(const Matrix& now) const { return tested.empty() || tested == now.tested; }
 };
 

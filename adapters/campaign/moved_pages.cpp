@@ -1,5 +1,7 @@
 #include "moved_pages.hpp"
 
+#include <fmt/format.h>
+
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/system.hpp"
@@ -42,6 +44,28 @@ Result<void> readdress_run(const fs::path& run) {
   return {};
 }
 
+Result<void> link_run(const fs::path& run, const fs::path& index) {
+  constexpr std::string_view opening = R"(<nav aria-label="Results">)";
+  auto page = read_file(run / "report.html");
+  if (!page) return page.error();
+  const std::size_t header = page.value().find(R"(<header class="verdict)");
+  if (header == std::string::npos || page.value().rfind(opening, header) != std::string::npos) return {};
+  const std::string link = index.lexically_relative(run).string();
+  page.value().insert(header, fmt::format(R"({}<a href="{}">← All results</a></nav>)", opening, link));
+  return write_file(run / "report.html", page.value());
+}
+
+std::vector<fs::path> runs_with_pages(const fs::path& directory) {
+  std::vector<fs::path> runs;
+  for (const char* part : {"runs", "findings"}) {
+    std::error_code error;
+    for (fs::recursive_directory_iterator at(directory / part, error), end; !error && at != end; at.increment(error)) {
+      if (at->path().filename() == "report.html") runs.push_back(at->path().parent_path());
+    }
+  }
+  return runs;
+}
+
 }  // namespace
 
 CampaignReport with_relative_commands(CampaignReport report) {
@@ -56,13 +80,15 @@ CampaignReport with_relative_commands(CampaignReport report) {
 }
 
 Result<void> readdress_reports(const fs::path& directory) {
-  std::vector<fs::path> runs;
-  std::error_code error;
-  for (fs::recursive_directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
-    if (at->path().filename() == "report.html") runs.push_back(at->path().parent_path());
-  }
-  for (const fs::path& run : runs) {
+  for (const fs::path& run : runs_with_pages(directory)) {
     if (auto done = readdress_run(run); !done) return done;
+  }
+  return {};
+}
+
+Result<void> link_reports_to_index(const fs::path& directory) {
+  for (const fs::path& run : runs_with_pages(directory)) {
+    if (auto done = link_run(run, directory / "index.html"); !done) return done;
   }
   return {};
 }

@@ -1,4 +1,4 @@
-// Keeps the commands in reports working after their directory has moved.
+// Keeps the commands in reports working after their directory has moved, and links them to its index.
 //
 // A page that is opened from a disk corrects its commands by script. These functions are for readers without one.
 #pragma once
@@ -17,5 +17,8 @@ CampaignReport with_relative_commands(CampaignReport report);
 // Makes the reports of all runs and bundles below `directory` name the place where they are now. A path that needs
 // quotes is escaped differently in each format, and is left to the page's script.
 Result<void> readdress_reports(const std::filesystem::path& directory);
+
+// Adds a link to `directory`/index.html to the page of each run and bundle in it that has none yet.
+Result<void> link_reports_to_index(const std::filesystem::path& directory);
 
 }  // namespace faultline::campaign

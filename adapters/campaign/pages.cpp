@@ -21,14 +21,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-std::string earliest(const std::vector<Part>& parts) {
-  std::string began;
-  for (const Part& part : parts) {
-    if (began.empty() || part.results.header.began < began) began = part.results.header.began;
-  }
-  return began;
-}
-
 // "2026-11-20 02:14:06 UTC" as a name that sorts: "20261120T021406Z".
 std::string compact(const std::string& utc) {
   std::string digits;
@@ -71,8 +63,10 @@ Result<void> write_pages(const fs::path& out, const Matrix& matrix, const Campai
   return first_problem;
 }
 
-Result<void> write_to_history(const fs::path& folder, const CampaignReport& report, const Times& times) {
+Result<void> write_to_history(const CampaignPages& pages, const CampaignReport& report, const Times& times) {
+  const fs::path folder = pages.history;
   PastCampaign past = past_of(report);
+  past.marks = pages.marks;
   if (times.simulated_runs > 0)
     past.seconds_per_simulated = times.simulated / static_cast<double>(times.simulated_runs);
   if (times.live_runs > 0) past.seconds_beside_live = times.beside_live / static_cast<double>(times.live_runs);
@@ -101,6 +95,19 @@ std::vector<PastCampaign> read_past_campaigns(const fs::path& folder, const std:
     }
   }
   return earlier;
+}
+
+std::vector<PastCampaign> campaigns_before(const std::string& utc, const std::string& folder,
+                                           const std::string& campaign, Progress* console) {
+  std::vector<PastCampaign> earlier = read_past_campaigns(folder, campaign, console);
+  std::erase_if(earlier, [&](const PastCampaign& past) { return past.counts.utc >= utc; });
+  return earlier;
+}
+
+ResultsHeader merged_header(const std::vector<Part>& parts) {
+  ResultsHeader header;
+  for (const Part& part : parts) header.add_shard(part.results.header);
+  return header;
 }
 
 Pace pace_of(const std::vector<PastCampaign>& earlier) {
@@ -142,7 +149,8 @@ Result<CampaignReport> write_campaign_pages(const Matrix& matrix, const std::vec
                                             const CampaignPages& pages, Progress& console) {
   auto placed = in_order(matrix, parts);
   if (!placed) return placed.error();
-  const std::string began = earliest(parts);
+  const ResultsHeader header = merged_header(parts);
+  const std::string& began = header.began;
   Triage triage(matrix, matrix.hunt ? Shard() : pages.shard, began.substr(0, 10), pages.out.string());
   std::vector<std::string> lines;
   Times times;
@@ -166,6 +174,8 @@ Result<CampaignReport> write_campaign_pages(const Matrix& matrix, const std::vec
   while (proved != pages.proved.end()) add(*proved++);
   CampaignReport report = triage.report();
   report.utc = began;
+  report.commit = header.commit;
+  for (const auto& [test, mark] : pages.marks) report.test_marks[test] = to_string(mark.kind);
   report.folder = (fs::absolute(pages.out) / "").lexically_normal().parent_path().string();
   report.shard = pages.shard.text();
   report.going_on = pages.going_on;
@@ -175,10 +185,9 @@ Result<CampaignReport> write_campaign_pages(const Matrix& matrix, const std::vec
   if (pages.amend) pages.amend(report);
   const bool remembers = !pages.history.empty() && pages.shard.whole();
   if (remembers) {
-    std::vector<PastCampaign> earlier =
-        read_past_campaigns(pages.history, matrix.name, pages.going_on ? nullptr : &console);
-    std::erase_if(earlier, [&](const PastCampaign& past) { return past.counts.utc >= began; });
+    const auto earlier = campaigns_before(began, pages.history, matrix.name, pages.going_on ? nullptr : &console);
     compare(report, earlier);
+    if (!earlier.empty()) report.comparison = baseline_of(earlier).compare(pages.marks);
   }
   const auto note = [&](const Result<void>& written) {
     if (written) return;
@@ -187,7 +196,8 @@ Result<CampaignReport> write_campaign_pages(const Matrix& matrix, const std::vec
   };
   note(write_pages(pages.out, matrix, report, lines));
   if (const std::string table = findings.markdown(); !table.empty()) note(write_file(pages.out / "findings.md", table));
-  if (remembers && !pages.interrupted && !pages.going_on) note(write_to_history(pages.history, report, times));
+  if (remembers && !pages.interrupted && !pages.going_on) note(write_to_history(pages, report, times));
+  if (!pages.going_on) note(link_reports_to_index(pages.out));
   return report;
 }
 

@@ -19,12 +19,17 @@ namespace faultline::campaign {
 // Earlier campaigns of this name, oldest first; files that are none are passed over, and named in a note if `console` is given.
 std::vector<PastCampaign> read_past_campaigns(const std::filesystem::path& folder, const std::string& campaign,
                                               Progress* console);
+// Those that began before this time, since a campaign that resumes may find its own file. `folder` may be empty.
+std::vector<PastCampaign> campaigns_before(const std::string& utc, const std::string& folder,
+                                           const std::string& campaign, Progress* console);
 Pace pace_of(const std::vector<PastCampaign>& earlier);
 
 struct Part {
   std::filesystem::path folder;
   ResultsIndex results;
 };
+
+ResultsHeader merged_header(const std::vector<Part>& parts);
 
 struct CampaignPages {
   std::filesystem::path out;
@@ -35,6 +40,7 @@ struct CampaignPages {
   std::string stopped;
   std::vector<Record> proved;                       // failures that are not in the results yet, in order of the matrix
   std::function<void(CampaignReport&)> amend = {};  // with what only a hunt knows
+  TestMarks marks = {};
 };
 
 // One line of one part. Runs that several parts have done count once; bad input: they differ in what must be the same.

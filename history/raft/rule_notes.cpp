@@ -161,21 +161,23 @@ std::vector<RuleViolation> rule_violations(const History& history) {
   return violations;
 }
 
+MessageSummary stored_summary(const Value& fields) {
+  MessageSummary summary{.format = stored_text(fields.get("format")),
+                         .messages = stored_number(fields.get("messages")),
+                         .problem = stored_text(fields.get("problem")),
+                         .confirmation = stored_text(fields.get("confirmation"))};
+  for (const RaftRuleInfo& rule : raft_rules()) {
+    const std::int64_t count = stored_number(fields.get("checks").get(rule.id));
+    const std::string reason = stored_text(fields.get("suspended").get(rule.id));
+    if (count > 0) summary.checks.emplace(rule.id, count);
+    if (!reason.empty()) summary.suspended.emplace(rule.id, reason);
+  }
+  return summary;
+}
+
 std::optional<MessageSummary> message_summary(const History& history) {
   for (const EventIndex note : history.notes()) {
-    if (history.functions()[history.function(note)] != summary_note_name) continue;
-    const Value& fields = history.value(note);
-    MessageSummary summary{.format = stored_text(fields.get("format")),
-                           .messages = stored_number(fields.get("messages")),
-                           .problem = stored_text(fields.get("problem")),
-                           .confirmation = stored_text(fields.get("confirmation"))};
-    for (const RaftRuleInfo& rule : raft_rules()) {
-      const std::int64_t count = stored_number(fields.get("checks").get(rule.id));
-      const std::string reason = stored_text(fields.get("suspended").get(rule.id));
-      if (count > 0) summary.checks.emplace(rule.id, count);
-      if (!reason.empty()) summary.suspended.emplace(rule.id, reason);
-    }
-    return summary;
+    if (history.functions()[history.function(note)] == summary_note_name) return stored_summary(history.value(note));
   }
   return std::nullopt;
 }

@@ -34,6 +34,7 @@ Event summary_note(const MessageSummary& summary);
 
 // From the value of its note. Its rule need not exist.
 RuleViolation stored_violation(const Value& fields);
+MessageSummary stored_summary(const Value& fields);
 // In order of time. Each has a rule that exists.
 std::vector<RuleViolation> rule_violations(const History& history);
 std::optional<MessageSummary> message_summary(const History& history);

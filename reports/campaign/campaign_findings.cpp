@@ -108,6 +108,8 @@ void write_finding(HtmlWriter& html, const CampaignReport& report, const Campaig
       .value(outside(f.workload))
       .close("h3");
   html.open("p").value(spoken(f.sentence)).close("p");
+  if (f.is_regression)
+    html.element("p", {}, "This cause is known, but is not expected in these tests, which kept failing when repeated.");
   for (const std::string& cause : f.only_with)
     html.open("p").text("Seen only together with this failure of a node: ").value(outside(cause)).close("p");
   if (!f.schedule.empty()) html.open("p").text("Faults: ").value(spoken(f.schedule)).close("p");
@@ -176,23 +178,28 @@ void write_campaign_findings(HtmlWriter& html, const CampaignReport& report, Fin
 }
 
 // A string in JSON is one in TOML too.
-void write_known_tables(HtmlWriter& html, const CampaignReport& report) {
+std::vector<std::string> known_table_lines(const std::vector<CampaignFinding>& findings) {
   const auto line = [](const char* key, const std::string& text) { return key + (" = " + to_json(Value(text))); };
   std::vector<std::string> lines;
   std::size_t count = 0;
-  for (const CampaignFinding& f : report.findings) {
+  for (const CampaignFinding& f : findings) {
     if (!f.why.empty() || ++count > most_drawn_findings) continue;
     lines.insert(lines.end(), {"[[known]]", line("target", f.target)});
     lines.push_back(f.cause.empty() ? line("class", f.anomaly) : line("cause", f.cause));
     if (f.cause.empty() && f.is_of_nodes) lines.push_back(line("signature", f.shape));
+    if (!f.tests.empty()) lines.push_back("tests = [\"" + join(f.tests, "\", \"") + "\"]");
     lines.insert(lines.end(), {"until = YYYY-MM-DD", line("why", ""), ""});
   }
+  return lines;
+}
+
+void write_known_tables(HtmlWriter& html, const std::vector<CampaignFinding>& findings) {
+  const std::vector<std::string> lines = known_table_lines(findings);
   if (lines.empty()) return;
   html.open("details").element("summary", {}, "Accept a failure as known");
-  html.element(
-      "p", {},
-      "Add its table to the campaign file, and fill in the last two lines. Two bugs can share a cause, so this page "
-      "keeps showing the rate and the runs of a finding that is accepted.");
+  html.element("p", {},
+               "Add its table to the campaign file, and fill in the last two lines. Two bugs can share a cause, so "
+               "keep `tests`, if the table has it: the same cause in another test then counts as new.");
   html.open("pre");
   for (const std::string& text : lines) html.text(text).line_break();
   html.close("pre").close("details").line_break();

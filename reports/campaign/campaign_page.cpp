@@ -7,6 +7,7 @@
 
 #include "campaign_parts.hpp"
 #include "campaign_words.hpp"
+#include "changes.hpp"
 #include "html/html_parts.hpp"
 #include "html/style_sheet.hpp"
 #include "properties/property_list.hpp"
@@ -262,7 +263,8 @@ void write_trend(HtmlWriter& html, const CampaignReport& report) {
                        .known = counts.known,
                        .unknown = counts.unknown,
                        .broken = counts.broken,
-                       .seconds = report.seconds});
+                       .seconds = report.seconds,
+                       .commit = report.commit});
   open_section(html, campaigns.size() == 1 ? "Trend: this is the first campaign"
                                            : fmt::format("Trend over {} campaigns", campaigns.size()));
   write_trend_picture(html, campaigns);
@@ -274,7 +276,7 @@ void write_trend(HtmlWriter& html, const CampaignReport& report) {
     const CampaignNight& n = campaigns[campaigns.size() - 1 - i];
     html.open("tr")
         .open("th", {{"scope", "row"}})
-        .value(outside(n.utc))
+        .value(outside(n.commit.empty() ? n.utc : n.utc + " · " + n.commit))
         .close("th")
         .value_element("td", {}, outside(n.verdict));
     for (const std::size_t number : {n.runs, n.valid, n.findings, n.fresh, n.known, n.unknown, n.broken})
@@ -375,11 +377,12 @@ std::string render_campaign_html(const CampaignReport& report) {
   html.open("body").open("div", {{"class", "page"}}).line_break();
   html.open("header", {{"class", "verdict " + std::string(verdict_tone(report))}})
       .element("h1", {}, campaign_headline(report));
-  html.value_element("p", {}, outside(report.name))
+  html.value_element("p", {}, outside(report.name) + " · " + date_and_commit(report.utc, report.commit))
       .close("header")
       .line_break()
       .open("main", {{"data-folder", outside(report.folder, 1000)}});
   html.open("p", {{"class", "sentence"}}).text(campaign_sentence(report)).close("p").line_break();
+  write_changes(html, changes_of(report));
   if (report.hunt) write_findings_overview(html, report);
   write_properties(html, campaign_properties(report));
   write_facts(html, report);
@@ -389,7 +392,7 @@ std::string render_campaign_html(const CampaignReport& report) {
   write_canaries(html, report);
   write_notes(html, "Broken runs", report.broken, "why", "took");
   write_campaign_findings(html, report, FindingGroup::accepted);
-  write_known_tables(html, report);
+  write_known_tables(html, report.findings);
   write_matrix(html, report);
   write_gone(html, report);
   write_notes(html, "Undecided runs", report.unknowns, "why", "took");

@@ -30,6 +30,7 @@ void write_findings_overview(HtmlWriter& html, const CampaignReport& report);
 // The details of the findings of one group.
 void write_campaign_findings(HtmlWriter& html, const CampaignReport& report, FindingGroup group);
 // A [[known]] table for each finding that has none.
-void write_known_tables(HtmlWriter& html, const CampaignReport& report);
+std::vector<std::string> known_table_lines(const std::vector<CampaignFinding>& findings);
+void write_known_tables(HtmlWriter& html, const std::vector<CampaignFinding>& findings);
 
 }  // namespace faultline::reports

@@ -8,6 +8,7 @@
 
 #include "campaign_parts.hpp"
 #include "campaign_words.hpp"
+#include "changes.hpp"
 #include "properties/property_list.hpp"
 #include "text/escapes.hpp"
 #include "words.hpp"
@@ -102,6 +103,7 @@ std::string findings_text(const CampaignReport& report) {
 
 std::string render_campaign_markdown(const CampaignReport& report) {
   std::string text = "## " + as_prose(campaign_headline(report)) + "\n\n" + as_prose(campaign_sentence(report)) + "\n";
+  text += "\n" + as_prose(date_and_commit(report.utc, report.commit)) + "\n" + changes_for_markdown(changes_of(report));
   text += "\n" + properties_for_markdown(campaign_properties(report));
   text += findings_text(report);
   std::vector<std::string> parts;

@@ -42,9 +42,11 @@ FindingGroup group_of(const CampaignFinding& finding) {
 }
 
 std::string state_text(const CampaignFinding& finding) {
-  if (finding.state == FindingState::fresh && group_of(finding) == FindingGroup::matched) return "known issue";
-  return finding.state == FindingState::again ? "still failing since " + outside(finding.since.substr(0, 10))
-                                              : std::string(state_word(finding.state));
+  const std::string tests = finding.is_regression ? " in " + with_commas(finding.tests) : "";
+  if (finding.state == FindingState::again)
+    return "still failing since " + outside(finding.since.substr(0, 10)) + tests;
+  if (finding.state == FindingState::fresh && group_of(finding) == FindingGroup::matched) return "known issue" + tests;
+  return std::string(state_word(finding.state)) + tests;
 }
 
 std::string cause_text(const std::string& cause, const std::string& anomaly) {

@@ -7,6 +7,7 @@
 
 #include "campaign_parts.hpp"
 #include "campaign_words.hpp"
+#include "changes.hpp"
 #include "history/base/phrases.hpp"
 #include "properties/property_list.hpp"
 #include "words.hpp"
@@ -155,9 +156,12 @@ std::string hunt_for_terminal(const CampaignReport& report) {
   const bool has_findings = std::ranges::any_of(
       report.findings, [](const CampaignFinding& finding) { return finding.state != FindingState::known; });
   const std::vector<Property> properties = campaign_properties(report);
-  const std::string verdict =
-      screen_paragraph("", spoken(campaign_sentence(report)), 5) +
-      fmt::format("report: {}/index.html\n{}\n", spoken(report.folder), campaign_headline(report));
+  std::string verdict;
+  for (const ChangeRow& row : changes_of(report).rows) {
+    if (row.tone != "untested") verdict += screen_paragraph(fmt::format("{}: ", row.label), row.text, 1);
+  }
+  verdict += screen_paragraph("", spoken(campaign_sentence(report)), 5) +
+             fmt::format("report: {}/index.html\n{}\n", spoken(report.folder), campaign_headline(report));
   std::string evidence = property_rows(properties, has_findings);
   evidence +=
       blocks_within(hunt_caveats(report, properties), has_findings ? least_rows : rows_beside(evidence + verdict));

@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include <faultline/finding.hpp>
 #include <faultline/goals.hpp>
 #include <faultline/properties.hpp>
 
@@ -66,6 +67,11 @@ struct CampaignFinding {
   std::vector<std::string> only_with = {};        // for an anomaly: the causes of node failures that all its runs had
   std::optional<std::size_t> faults = {};         // how many came before it in its smallest run
   std::string schedule = {};                      // its smallest schedule in words
+
+  std::vector<Finding> symptoms = {};   // one for each property that it has broken in any of its runs
+  std::vector<std::string> tests = {};  // of the Raft suite, which have met it
+  // Its cause is accepted, but not in these tests. The runs of the other tests are a known finding with another id.
+  bool is_regression = false;
 };
 
 struct CampaignCanary {
@@ -97,6 +103,7 @@ struct CampaignNight {
   std::string utc, verdict;  // verdict: violated, broken, unknown, clean
   std::size_t runs = 0, valid = 0, findings = 0, fresh = 0, known = 0, unknown = 0, broken = 0;
   double seconds = 0;
+  std::string commit = {};  // of the tested system
 };
 
 struct CampaignFault {
@@ -151,6 +158,15 @@ struct CampaignGoals {
   std::vector<TestGoal> goals;
 };
 
+// The tests of the Raft suite, by how their results differ from an earlier night or from a baseline.
+struct Comparison {
+  std::string earlier_utc = {}, earlier_commit = {};
+  std::vector<std::string> newly_failing = {}, fixed = {}, still_failing = {};
+  std::vector<std::string> unconfirmed = {};  // They passed before, and have met a finding that is not shown to recur.
+  std::vector<std::string> failing_without_earlier_result = {}, no_longer_tested = {};
+  std::size_t still_passing = 0;
+};
+
 struct CampaignReport {
   std::string name, utc, shard;  // shard: "2/4"; empty: the whole campaign
   bool interrupted = false;
@@ -177,7 +193,10 @@ struct CampaignReport {
     std::string example;  // the directory of a run, relative to the campaign's; empty if none was kept
   };
   std::map<std::string, Excused> excused = {};
-  std::vector<Property> properties = {};  // the sum over its live runs
+  std::vector<Property> properties = {};               // the sum over its live runs
+  std::string commit = {};                             // of the tested system
+  std::map<std::string, std::string> test_marks = {};  // by the name of a test of the Raft suite
+  std::optional<Comparison> comparison = {};           // if there is an earlier night
 };
 
 struct CampaignCounts {

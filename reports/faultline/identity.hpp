@@ -37,6 +37,8 @@ struct KnownFinding {
   std::string signature, says;  // parts of the signature and of the sentence; a number matches only as a whole
   std::string until;            // the last day on which it is accepted, as "2027-03-01"
   std::string why;
+  // The tests of the Raft suite that it may fail. The suite checks this, since it has to repeat a test to tell.
+  std::vector<std::string> tests = {};
 
   // Checks the conditions on the finding itself, and ignores the scope and the date.
   [[nodiscard]] bool describes(const Finding& finding) const;

@@ -143,7 +143,14 @@ std::vector<Property> campaign_properties(const CampaignReport& report) {
     const Finding finding{.detector = one.anomaly, .sentence = {}, .signature = one.is_of_nodes ? one.shape : ""};
     const char* const known = one.state == FindingState::known ? ", known" : "";
     add_finding(list, finding, fmt::format("{} ({}{})", class_text(one.anomaly), outside(one.id), known));
+    for (const Finding& symptom : one.symptoms) {
+      if (symptom.origin != Origin::simulator &&
+          (property_of(symptom) != property_of(finding) || symptom.is_of_nodes() != one.is_of_nodes))
+        add_finding(list, symptom, fmt::format("{} ({}{})", class_text(symptom.detector), outside(one.id), known));
+    }
   }
+  // Runs with different limits make different claims, and a finding does not say which of them it breaks.
+  for (Property& property : list) property.findings = property_in(list, property.id).findings;
   for (auto [cell, goals] : report.tested) {
     for (TestGoal& goal : goals) goal.scope = cell;
     add_gaps(list, goals);

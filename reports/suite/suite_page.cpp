@@ -2,6 +2,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "campaign/campaign_parts.hpp"
+#include "campaign/changes.hpp"
 #include "history/base/phrases.hpp"
 #include "html/html_broken_rule.hpp"
 #include "html/html_parts.hpp"
@@ -32,6 +34,7 @@ constexpr const char* suite_rules = R"css(
 .suite article:has(.rule-evidence)>h2{color:var(--bad)}
 .suite .sentence{font-size:17px}
 .suite article>p{overflow-wrap:anywhere}
+.suite main>details pre{white-space:pre-wrap;overflow-wrap:anywhere}
 .problems{margin:14px 0;padding-left:28px}
 .problems li{margin:8px 0;overflow-wrap:anywhere}
 .problems a{font-weight:650;color:var(--tone)}
@@ -39,13 +42,12 @@ constexpr const char* suite_rules = R"css(
 @media (max-width:900px){.suite{display:flex;flex-direction:column-reverse}}
 )css";
 
-std::pair<std::string, std::string> suite_headline_and_tone(const SuiteReport& report) {
-  const std::string applying = counted(report.tests.size() - report.count(SuiteState::inapplicable), "test");
+std::string suite_tone(const SuiteReport& report) {
   switch (report.exit_code()) {
-    case 0: return {fmt::format("✓ {} of {} passed", report.count(SuiteState::passed), applying), "good"};
-    case 1: return {"✗ " + report.problems_text(), "bad"};
-    case 2: return {"? Too little was tested", "unknown"};
-    default: return {"! The suite did not finish", "broken"};
+    case 0: return "good";
+    case 1: return "bad";
+    case 2: return "unknown";
+    default: return "broken";
   }
 }
 
@@ -187,16 +189,17 @@ void write_suite_summary(HtmlWriter& html, const SuiteReport& report) {
 }  // namespace
 
 std::string render_suite_html(const SuiteReport& report) {
-  const auto [title, colour] = suite_headline_and_tone(report);
+  const std::string title = report.headline(), colour = suite_tone(report);
   HtmlWriter html;
   html.doctype().open("html", {{"lang", "en"}}).line_break();
   write_head(html, {title + " · " + outside(report.system, 40) + " · Faultline", colour,
                     style_sheet() + broken_rule_style() + suite_rules, campaign_script()});
   html.open("body").open("div", {{"class", "page"}});
   html.open("header", {{"class", "verdict " + colour}}).element("h1", {}, title);
-  html.value_element("p", {},
-                     fmt::format("{} · {} · {:.0f} s", outside(report.system), report.counts_text(), report.seconds))
+  html.value_element("p", {}, fmt::format("{} · {} · {:.0f} s", report.scope(), report.counts_text(), report.seconds))
       .close("header");
+  write_changes(html, changes_of(report.comparison, report.findings));
+  if (report.has_run_out_of_time) html.element("p", {{"class", "caveat"}}, report.left_out());
   write_problem_list(html, report);
   html.open("div", {{"class", "suite"}});
   write_test_list(html, report);
@@ -206,6 +209,7 @@ std::string render_suite_html(const SuiteReport& report) {
     if (report.problem_of(test) == nullptr) write_test(html, test);
   }
   write_suite_summary(html, report);
+  write_known_tables(html, report.findings);
   html.close("main").close("div").close("div").script(campaign_script()).close("body").close("html").line_break();
   return html.take();
 }

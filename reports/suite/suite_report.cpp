@@ -8,6 +8,7 @@
 #include <array>
 #include <set>
 
+#include "campaign/changes.hpp"
 #include "history/base/phrases.hpp"
 #include "history/raft/raft_rules.hpp"
 #include "words.hpp"
@@ -41,6 +42,7 @@ std::string SuiteProblem::evidence() const {
   if (recurrences > 0)
     sentences.push_back(fmt::format("Alone, it recurred in {} of {}.", recurrences, counted(repeats, "run")));
   if (clean_controls > 0) sentences.emplace_back("Without the decisive step, it did not come.");
+  if (!why_new.empty()) sentences.push_back(why_new);
   return join(sentences, " ");
 }
 
@@ -95,7 +97,8 @@ const SuiteProblem* SuiteReport::problem_of(const SuiteTest& test) const {
 std::string_view SuiteReport::title_of(const SuiteProblem& problem) const {
   const RaftRuleInfo* rule = problem.violation ? find_raft_rule(problem.violation->rule) : nullptr;
   if (test_of(problem) == nullptr && rule != nullptr) return rule->title;
-  return test_of(problem) != nullptr ? test_of(problem)->title : "Harm that no test explains";
+  if (test_of(problem) != nullptr) return test_of(problem)->title;
+  return problem.why_new.empty() ? "Harm that no test explains" : "A known cause fails a further test";
 }
 
 std::vector<std::string> SuiteReport::tests_blocked_by(const SuiteProblem& problem) const {
@@ -119,6 +122,7 @@ std::string SuiteReport::why_undecided() const {
   using enum SuiteState;
   const std::size_t applying = tests.size() - count(inapplicable);
   const std::size_t reached = count(passed) + count(known) + count(failed);
+  if (missing_shards > 0) return counted(missing_shards, "shard is", "shards are") + " missing";
   if (applying == 0) return "no test applies";
   if (count(undecided) > 0) return fmt::format("the runs of {} have no verdict", counted(count(undecided), "test"));
   if (are_tests_named && reached < tests.size()) return "a test that --test names was not reached, or does not apply";
@@ -149,6 +153,35 @@ int SuiteReport::exit_code() const {
                                   std::ranges::any_of(findings, is_new),
                    .has_harness_error = !harness_error.empty(),
                    .is_undecided = !why_undecided().empty()});
+}
+
+std::string SuiteReport::headline() const {
+  const std::string applying = counted(tests.size() - count(SuiteState::inapplicable), "test");
+  const std::string passed = fmt::format("{} of {} passed", count(SuiteState::passed), applying);
+  switch (exit_code()) {
+    case 0: return findings.empty() ? "✓ " + passed : "✓ No new problem; " + passed;
+    case 1: return "✗ " + problems_text();
+    case 2: return "? Too little was tested";
+    default: return "! The suite did not finish";
+  }
+}
+
+std::string SuiteReport::scope() const {
+  return fmt::format("{}{} · {}", outside(system), shard.empty() ? "" : " · shard " + shard,
+                     date_and_commit(utc, commit));
+}
+
+std::string SuiteReport::left_out() const {
+  if (!has_run_out_of_time) return {};
+  std::vector<std::string> whole_tests;
+  std::size_t variants = 0;
+  for (const SuiteTest& test : tests) {
+    if (test.state() == SuiteState::not_run) whole_tests.emplace_back(test.name);
+    if (test.state() != SuiteState::failed) variants += variants_in_state(test, SuiteState::not_run);
+  }
+  if (variants == 0) return "The budget ran out before the last repeats, and plays with other settings.";
+  return fmt::format("The budget left out {}{}.", counted(variants, "variant"),
+                     whole_tests.empty() ? ", but no whole test" : ", among them all of " + join(whole_tests, ", "));
 }
 
 std::string SuiteReport::counts_text() const {

@@ -42,6 +42,7 @@ struct SuiteProblem {
   std::string directory;     // of its run, relative to the suite's
   std::string command = {};  // that shows it again
   std::string why_unexplained = {};
+  std::string why_new = {};  // although its cause is known
   std::size_t repeats = 0, recurrences = 0, clean_controls = 0;
   std::size_t runs_alone = 0, failures_alone = 0;  // the repeats, or with --test all of its runs
   std::string sentence = {};
@@ -58,6 +59,7 @@ struct SuiteProblem {
 struct SuiteTest {
   std::string_view topic, name, title, story, source, advice;  // see suite::Test
   std::vector<SuiteVariant> variants = {};                     // never empty
+  double seconds = 0;                                          // of its share of all runs
 
   // The first of the variants that give the test its state.
   [[nodiscard]] const SuiteVariant& leading_variant() const;
@@ -81,6 +83,12 @@ struct SuiteReport {
   double seconds = 0;
   // What was read of the messages, and which rules were not tested. The lines after a note's first are TOML.
   std::vector<std::string> notes = {};
+  std::string commit = {}, utc = {};  // of the tested system, and of the suite's start
+  std::string shard = {};             // "2/4"; empty for a whole suite
+  std::size_t missing_shards = 0;
+  bool has_run_out_of_time = false;
+  Value marks = {};  // which a later suite reads as its baseline
+  std::optional<Comparison> comparison = {};
 
   [[nodiscard]] std::size_t count(SuiteState state) const;
   // Null if no test explains the problem, or if the test has not failed.
@@ -93,9 +101,18 @@ struct SuiteReport {
   // Why the result is no pass even without a finding; empty if it would be one.
   [[nodiscard]] std::string why_undecided() const;
   [[nodiscard]] int exit_code() const;
+  // "✗ 2 problems; fix them in this order"
+  [[nodiscard]] std::string headline() const;
+  // "mykv · shard 1/2 · 2027-01-01 02:17 UTC · commit 3f2a91c07d1e"
+  [[nodiscard]] std::string scope() const;
+  // A sentence on what the budget has left out; empty if it was enough.
+  [[nodiscard]] std::string left_out() const;
   // "24 passed, 1 failed, 6 do not apply"
   [[nodiscard]] std::string counts_text() const;
 };
+
+// The causes that the harms of a broken rule have in a run whose messages do not show that rule.
+Value harms_value(const CampaignFinding& finding);
 
 // What the failed tests do not explain of an exit code other than 0; empty if there is nothing.
 std::string why_no_pass(const SuiteReport& report);
@@ -104,6 +121,7 @@ std::string render_suite_terminal(const SuiteReport& report, const TerminalStyle
 // One test's lines while the suite runs, with the explanation of a failure.
 std::string render_suite_test(const SuiteReport& report, const SuiteTest& test, const TerminalStyle& style);
 std::string render_suite_json(const SuiteReport& report);
+std::string render_suite_markdown(const SuiteReport& report);
 std::string render_suite_junit(const SuiteReport& report);
 std::string render_suite_html(const SuiteReport& report);
 // The line of a hunt's result.

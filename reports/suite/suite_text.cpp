@@ -1,10 +1,13 @@
-// The suite's result for a terminal, as JSON and as JUnit.
+// The suite's result for a terminal, as Markdown, as JSON and as JUnit.
 #include <faultline/formats.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
+#include "campaign/campaign_parts.hpp"
+#include "campaign/changes.hpp"
 #include "history/base/phrases.hpp"
 #include "history/raft/raft_rules.hpp"
 #include "story.hpp"
@@ -15,7 +18,7 @@
 namespace faultline::reports {
 namespace {
 
-std::vector<std::string> problem_lines(const SuiteReport& report, const SuiteProblem& problem) {
+std::vector<std::string> explanation_lines(const SuiteReport& report, const SuiteProblem& problem) {
   std::vector<std::string> lines{spoken(problem.sentence)};
   if (problem.violation) {
     if (!problem.consequences.empty()) lines.push_back("What followed: " + spoken(problem.consequences.front()));
@@ -27,6 +30,11 @@ std::vector<std::string> problem_lines(const SuiteReport& report, const SuitePro
   if (!problem.evidence().empty()) lines.push_back(problem.evidence());
   if (const auto blocked = report.tests_blocked_by(problem); !blocked.empty())
     lines.push_back(fmt::format("It blocks {}.", counted(blocked.size(), "test")));
+  return lines;
+}
+
+std::vector<std::string> problem_lines(const SuiteReport& report, const SuiteProblem& problem) {
+  std::vector<std::string> lines = explanation_lines(report, problem);
   lines.push_back(harmless(problem.command));
   lines.push_back(
       harmless(fmt::format("finding {}, run: {}/{}", problem.finding, report.directory, problem.directory)));
@@ -146,11 +154,9 @@ Value test_value(const SuiteReport& report, const SuiteTest& test) {
   for (const SuiteVariant& variant : test.variants)
     variants.push_back(
         Value::map({{"name", variant.name}, {"state", words_of(variant.state).id}, {"detail", variant.detail}}));
-  std::vector<Value::Entry> fields{{"name", test.name},
-                                   {"topic", test.topic},
-                                   {"title", test.title},
-                                   {"state", words_of(test.state()).id},
-                                   {"variants", Value::list(std::move(variants))}};
+  std::vector<Value::Entry> fields{{"name", test.name},       {"topic", test.topic},
+                                   {"title", test.title},     {"state", words_of(test.state()).id},
+                                   {"seconds", test.seconds}, {"variants", Value::list(std::move(variants))}};
   if (const SuiteProblem* problem = report.problem_of(test))
     fields.emplace_back("failure", problem_value(report, *problem));
   if (test.state() == SuiteState::blocked) fields.emplace_back("blocked_by", test.leading_variant().blocked_by);
@@ -173,6 +179,13 @@ std::string junit_result(const SuiteReport& report, const SuiteTest& test) {
 
 }  // namespace
 
+Value harms_value(const CampaignFinding& finding) {
+  std::set<std::string> causes;
+  for (const Finding& symptom : finding.symptoms) causes.insert(symptom.own_cause);
+  causes.erase("");
+  return Value::list({causes.begin(), causes.end()});
+}
+
 std::string why_no_pass(const SuiteReport& report) {
   if (report.is_interrupted) return "it was interrupted";
   if (!report.harness_error.empty()) return spoken(report.harness_error);
@@ -192,6 +205,9 @@ std::string render_suite_terminal(const SuiteReport& report, const TerminalStyle
                         spoken(finding.cause.empty() ? finding.anomaly : finding.cause));
     if (!is_listed && !finding.repro.empty()) text += "  " + harmless(finding.repro) + "\n";
   }
+  text += changes_for_terminal(changes_of(report.comparison, report.findings));
+  if (report.has_run_out_of_time) text += report.left_out() + "\n";
+  if (!report.shard.empty()) text += "shard " + report.shard + ": ";
   text += fmt::format("{}, in {:.0f} s\n", report.counts_text(), report.seconds);
   if (const std::string reason = why_no_pass(report); !reason.empty()) text += "This is no pass: " + reason + ".\n";
   text += fmt::format("report: {}/index.html\n", harmless(report.directory));
@@ -202,6 +218,25 @@ std::string render_suite_test(const SuiteReport& report, const SuiteTest& test, 
   std::string text = "  " + title_line(test.state(), test.title, test.note(), report, style);
   if (const SuiteProblem* problem = report.problem_of(test)) text += indented(problem_lines(report, *problem));
   return style.utf8 ? text : to_ascii(text);
+}
+
+std::string render_suite_markdown(const SuiteReport& report) {
+  const auto folded = [](std::string_view title, const std::string& body) {
+    return fmt::format("\n<details><summary>{}</summary>\n\n{}\n</details>\n", title, block(body));
+  };
+  std::string text = fmt::format("## {}\n\n{}\n\n{}, in {:.0f} s. {}\n", prose(report.headline()),
+                                 prose(report.scope()), report.counts_text(), report.seconds, report.left_out());
+  if (const std::string reason = why_no_pass(report); !reason.empty())
+    text += "\nThis is no pass: " + prose(reason) + ".\n";
+  text += changes_for_markdown(changes_of(report.comparison, report.findings));
+  for (const SuiteProblem& problem : report.problems) {
+    text += fmt::format("\n### {} {}\n\n{}\n", problem.is_known ? "Known:" : "✗", prose(report.title_of(problem)),
+                        prose(join(explanation_lines(report, problem), " ")));
+    text += "\n" + block(harmless(problem.command) + "\n");
+  }
+  if (const auto lines = known_table_lines(report.findings); !lines.empty())
+    text += folded("Accept a failure as known", join(lines, "\n"));
+  return text + folded("All tests", test_lines(report, {}));
 }
 
 std::string render_suite_json(const SuiteReport& report) {
@@ -216,8 +251,9 @@ std::string render_suite_json(const SuiteReport& report) {
   for (const CampaignFinding& finding : report.findings) {
     found.push_back(Value::map({{"id", finding.id},
                                 {"class", finding.anomaly},
-                                {"cause", finding.cause},
+                                {"cause", finding.cause},{"harms", harms_value(finding)},
                                 {"known", finding.state == FindingState::known},
+                                {"tests", Value::list({finding.tests.begin(), finding.tests.end()})},
                                 {"repro", finding.repro}}));
   }
   const std::string reason = why_no_pass(report);
@@ -226,6 +262,12 @@ std::string render_suite_json(const SuiteReport& report) {
                              {"exit_code", report.exit_code()},
                              {"reason", reason.empty() ? report.counts_text() : reason},
                              {"system", report.system},
+                             {"commit", report.commit},
+                             {"utc", report.utc},
+                             {"shard", report.shard},
+                             {"left_out", report.left_out()},
+                             {"marks", report.marks},
+                             {"comparison", report.comparison ? comparison_value(*report.comparison) : Value()},
                              {"directory", report.directory},
                              {"seed", static_cast<std::int64_t>(report.seed)},
                              {"seconds", report.seconds},
@@ -239,11 +281,12 @@ std::string render_suite_json(const SuiteReport& report) {
 std::string render_suite_junit(const SuiteReport& report) {
   const std::string system = xml(outside(report.system));
   std::string cases;
-  const auto add_case = [&](std::string_view topic, std::string_view name, const std::string& result) {
-    cases += fmt::format("    <testcase classname=\"{}.{}\" name=\"{}\">{}</testcase>\n", system, xml(topic), xml(name),
-                         result);
+  const auto add_case = [&](std::string_view topic, std::string_view name, const std::string& result,
+                            double seconds = 0) {
+    cases += fmt::format("    <testcase classname=\"{}.{}\" name=\"{}\" time=\"{:.1f}\">{}</testcase>\n", system,
+                         xml(topic), xml(name), seconds, result);
   };
-  for (const SuiteTest& test : report.tests) add_case(test.topic, test.name, junit_result(report, test));
+  for (const SuiteTest& test : report.tests) add_case(test.topic, test.name, junit_result(report, test), test.seconds);
   std::size_t unexplained = 0;
   for (const SuiteProblem& problem : report.problems) {
     if (problem.is_known || report.test_of(problem) != nullptr) continue;

@@ -6,12 +6,24 @@
 
 #include <fstream>
 
+#include "adapters/campaign/compare/rechecks.hpp"
+#include "adapters/campaign/suite/suite_results.hpp"
 #include "adapters/platform/read_file.hpp"
 
 namespace faultline::campaign {
 namespace {
 
 namespace fs = std::filesystem;
+
+// Its header, if it is a hunt of this plan.
+Result<ResultsHeader> header_in(const fs::path& directory, Matrix plan) {
+  plan.runs.clear();
+  if (auto added = add_recorded_runs(plan, directory); !added) return added.error();
+  const auto index = index_results(directory / "results.jsonl", plan);
+  return index ? Result<ResultsHeader>(index.value().header) : index.error();
+}
+
+}  // namespace
 
 Result<void> copy_tree(const fs::path& from, const fs::path& to) {
   std::error_code error;
@@ -25,16 +37,6 @@ Result<void> copy_tree(const fs::path& from, const fs::path& to) {
   return Error::environment(fmt::format("{}: cannot copy it: {}", from.string(), error.message()),
                             "check that there is disk space");
 }
-
-// Its header, if it is a hunt of this plan.
-Result<ResultsHeader> header_in(const fs::path& directory, Matrix plan) {
-  plan.runs.clear();
-  if (auto added = add_recorded_runs(plan, directory); !added) return added.error();
-  const auto index = index_results(directory / "results.jsonl", plan);
-  return index ? Result<ResultsHeader>(index.value().header) : index.error();
-}
-
-}  // namespace
 
 Result<std::vector<Record>> add_recorded_runs(Matrix& matrix, const fs::path& directory) {
   std::vector<Record> records;
@@ -92,22 +94,25 @@ Result<CampaignReport> write_hunt_pages(const Matrix& matrix, const HuntState& s
                                         Progress& console) {
   auto results = index_results(pages.out / "results.jsonl", matrix);
   if (!results) return results.error();
+  pages.marks = marks_of(state.suite, suite_results(state.suite, ""));
   pages.amend = [&](CampaignReport& report) { state.amend(report, pages.out.string()); };
   return write_campaign_pages(matrix, {{pages.out, std::move(results).value()}}, pages, console);
 }
 
-Result<HuntState> merge_hunts(Matrix& matrix, const std::vector<std::string>& shards, const fs::path& out) {
+Result<HuntState> merge_hunts(Matrix& matrix, const std::vector<std::string>& shards, const CampaignPages& pages) {
+  const fs::path& out = pages.out;
   HuntState merged{.is_finished = true};
   std::set<fs::path> taken;
   std::set<std::string> parts;  // "2/4"
-  std::string began, lines;
+  ResultsHeader whole;
+  std::string lines;
   std::vector<Record> all_records;
   for (const fs::path shard : shards) {
     const auto header = header_in(shard, matrix);
     if (!header) return header.error();
     if (std::error_code ignored; !taken.insert(fs::weakly_canonical(shard, ignored)).second) continue;
     if (!header.value().shard.empty()) parts.insert(header.value().shard);
-    began = began.empty() ? header.value().began : std::min(began, header.value().began);
+    whole.add_shard(header.value());
     const auto records = add_recorded_runs(matrix, shard);
     if (!records) return records.error();
     for (const Record& record : records.value()) lines += to_line(record, true);
@@ -128,10 +133,10 @@ Result<HuntState> merge_hunts(Matrix& matrix, const std::vector<std::string>& sh
   for (const std::string& part : parts) {
     if (!part.ends_with(fmt::format("/{}", parts.size()))) merged.is_finished = false;
   }
-  if (auto written = write_file(out / "results.jsonl", results_header({matrix.hash, "", began}, matrix.name) + lines);
-      !written)
+  if (auto written = write_file(out / "results.jsonl", results_header(whole, matrix.name) + lines); !written)
     return written.error();
-  FindingTally tally(matrix, began.substr(0, 10), out.string());
+  matrix.baseline = baseline_of(campaigns_before(whole.began, pages.history, matrix.name, nullptr));
+  FindingTally tally(matrix, whole.began.substr(0, 10), out.string());
   for (const Record& record : all_records) tally.add(record);
   if (auto written = write_hunt_state(out, merged, tally); !written) return written.error();
   return merged;

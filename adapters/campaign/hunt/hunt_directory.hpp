@@ -9,6 +9,9 @@
 
 namespace faultline::campaign {
 
+// Copies a shard's directory into the merged one, without links. It need not exist.
+Result<void> copy_tree(const std::filesystem::path& from, const std::filesystem::path& to);
+
 // Adds the runs in the directory to the matrix, and returns their records. A directory without results has none.
 Result<std::vector<Record>> add_recorded_runs(Matrix& matrix, const std::filesystem::path& directory);
 
@@ -28,7 +31,7 @@ std::optional<std::filesystem::path> unfinished_hunt_in(const std::filesystem::p
 Result<CampaignReport> write_hunt_pages(const Matrix& matrix, const HuntState& state, CampaignPages pages,
                                         Progress& console);
 
-// Writes the results, state and findings of all shards to `out`, and adds their runs to the matrix.
-Result<HuntState> merge_hunts(Matrix& matrix, const std::vector<std::string>& shards, const std::filesystem::path& out);
+// Writes the results, state and findings of all shards to `pages.out`, and adds their runs and baseline to the matrix.
+Result<HuntState> merge_hunts(Matrix& matrix, const std::vector<std::string>& shards, const CampaignPages& pages);
 
 }  // namespace faultline::campaign

@@ -125,8 +125,11 @@ void HuntEngine::add_run(const PlannedRun& planned, EndedRun ended) {
   add_planned_run(matrix_, record);
   if (planned.tests) {
     const SuiteRun run = read_suite_run(directory, record, tally_);
-    planned.stage == walks_stage ? planner_.walks().learn(*planned.tests, run)
-                                 : planner_.suite().learn(*planned.tests, run);
+    if (planned.stage == walks_stage) {
+      planner_.walks().learn(*planned.tests, run);
+    } else {
+      record.regression = learn_suite_run(planner_.suite(), *planned.tests, run, tally_);
+    }
   }
   if (adopt_findings(record, directory, landmarks) || is_worth_keeping(record)) {
     kept_bytes_ += folder_bytes(all_attempts);

@@ -2,6 +2,8 @@
 
 #include <faultline/formats.hpp>
 
+#include "adapters/campaign/compare/rechecks.hpp"
+#include "adapters/campaign/suite/stored_cases.hpp"
 #include "adapters/campaign/suite/suite_results.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "nemesis/fields.hpp"
@@ -77,7 +79,9 @@ void HuntState::amend(CampaignReport& report, const std::string& directory) cons
     if (std::ranges::count(report.cells, workload, &CampaignCell::workload) == 0)
       hunt.workloads_never_run.push_back(workload);
   }
-  if (!suite.empty()) report.properties.push_back(reports::suite_property(suite_results(suite, "")));
+  const reports::SuiteReport results = suite_results(suite, "");
+  if (!suite.empty()) report.properties.push_back(reports::suite_property(results));
+  name_tests_of(report.findings, suite, results);
   report.seconds = seconds;
   for (CampaignFinding& shown : report.findings) {
     const auto found = findings.find(shown.id);

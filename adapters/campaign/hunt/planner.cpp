@@ -43,10 +43,13 @@ Options fixed_run(const Matrix& matrix, const std::string& workload, const Optio
   return options;
 }
 
-// A hunt that counts episodes makes no other runs. The basics are left to a hunt's plain runs.
+// A hunt that counts episodes makes no other runs. The basics are left to a hunt's plain runs, but a night needs
+// their marks too.
 SuiteCases& resumed_suite(HuntState& state, const HuntOffer& offer) {
   state.suite = resume_cases(offer.most_episodes ? SuiteCases() : offer.suite, state.suite);
-  std::erase_if(state.suite, [](const SuiteCase& one) { return suite::is_basic(one.test); });
+  const auto basics =
+      std::ranges::stable_partition(state.suite, [](const SuiteCase& one) { return !suite::is_basic(one.test); });
+  if (!offer.is_night) state.suite.erase(basics.begin(), basics.end());
   return state.suite;
 }
 
@@ -57,7 +60,8 @@ HuntPlanner::HuntPlanner(const Matrix& matrix, HuntState& state, const FindingTa
       state_(state),
       tally_(tally),
       offer_(std::move(offer)),
-      suite_(resumed_suite(state, offer_), SuitePlanner::Use::hunt) {
+      suite_(resumed_suite(state, offer_), offer_.is_night ? SuitePlanner::Use::night : SuitePlanner::Use::hunt,
+             matrix.baseline) {
   const std::string& main = offer_.workloads.front();
   const Options& given = matrix.targets[matrix.hunt->target].options;
   const auto names = [&](const char* option, const std::string& group) {
@@ -156,6 +160,7 @@ const char* HuntPlanner::scripted_stage(std::uint64_t number, Duration left) con
       offer_.workloads.front() == "mvcc" || given.contains("nemesis") || !matrix_.hunt->workloads.empty();
   if (number % (needs_others ? 2 : 8) == 1 || wants_old_cluster(left)) return nullptr;
   if (!suite_.has_next()) return walks_stage;
+  if (offer_.is_night) return number % 6 == 0 ? walks_stage : suite_stage;
   // A frequent finding makes the suite slow, and must not keep the walks waiting.
   const bool is_early = number <= 4 || !has_explored();
   return number % 3 == 0 || (is_early && suite_.is_next_test_untried()) ? suite_stage : walks_stage;
@@ -165,6 +170,7 @@ void HuntPlanner::plan_tests(PlannedRun& run, Duration left) {
   const SuiteBatch& batch =
       run.tests.emplace(run.stage == walks_stage ? walks_.next(run.spec.seed) : suite_.next(1, run.spec.seed));
   run.lasts = std::min(batch.time_limit, std::max<Duration>(left - overhead(left), seconds(1)));
+  if (batch.is_recheck) run.lasts = batch.time_limit;
   run.spec.options = batch.options;
   run.spec.options.insert(offer_.suite_options.begin(), offer_.suite_options.end());
   run.spec.options.emplace("time-limit", in_milliseconds(run.lasts));
@@ -208,6 +214,7 @@ void HuntPlanner::limit_run(PlannedRun& run, Duration left) {
 }
 
 bool HuntPlanner::has_next(Duration left) const {
+  if (suite_.has_decisive_recheck()) return true;
   if (offer_.most_episodes && state_.episodes.episodes + episodes_in_flight_ >= *offer_.most_episodes) return false;
   const bool has_own_limit =
       !first_runs_.empty() || matrix_.targets[matrix_.hunt->target].options.contains("time-limit");
@@ -233,8 +240,10 @@ PlannedRun HuntPlanner::next(Duration left) {
   const std::uint64_t number = ++state_.runs_begun;
   Rng rng = Rng(state_.seed).fork("run").fork(number);
   PlannedRun run{.spec = {.target = matrix_.hunt->target, .seed = rng.next() >> 33}, .stage = sampled_stage};
-  if (number == 1 && suite_.has_next() && state_.suite.front().test == "upgrade") {
-    run.stage = suite_stage;  // A short hunt may have no second run.
+  // A short hunt may have no second run.
+  const bool begins_with_upgrade = number == 1 && suite_.has_next() && state_.suite.front().test == "upgrade";
+  if (begins_with_upgrade || suite_.has_decisive_recheck()) {
+    run.stage = suite_stage;
     plan_tests(run, left);
   } else if (!first_runs_.empty()) {
     std::tie(run.stage, run.spec.options) = std::move(first_runs_.front());

@@ -31,6 +31,7 @@ struct HuntOffer {
   SuiteCases suite = {};
   Options suite_options = {};  // of the runs that play it
   SuiteOffer to_walks = {.lack = "the system is no Raft"};
+  bool is_night = false;  // see SuitePlanner::Use
 };
 
 struct PlannedRun {

@@ -60,4 +60,11 @@ SuiteRun read_suite_run(const std::filesystem::path& directory, const Record& re
   return run;
 }
 
+Regression learn_suite_run(SuitePlanner& planner, const SuiteBatch& batch, SuiteRun run, const FindingTally& tally) {
+  run.record.regression = planner.regression_in(batch, run);
+  run.sightings = tally.identify(run.record);
+  planner.learn(batch, run);
+  return run.record.regression;
+}
+
 }  // namespace faultline::campaign

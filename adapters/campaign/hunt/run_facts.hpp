@@ -22,4 +22,7 @@ std::optional<std::size_t> faults_before(const std::filesystem::path& run, const
 // The tests of the suite that the run began, and what its messages have shown.
 SuiteRun read_suite_run(const std::filesystem::path& directory, const Record& record, const FindingTally& tally);
 
+// Lets the planner learn from the run. Returns the regression that it confirms, which belongs in its record.
+Regression learn_suite_run(SuitePlanner& planner, const SuiteBatch& batch, SuiteRun run, const FindingTally& tally);
+
 }  // namespace faultline::campaign

@@ -31,7 +31,7 @@ SuiteEngine::SuiteEngine(Matrix& matrix, SuiteCases& cases, FindingTally& tally,
       tally_(tally),
       setup_(std::move(setup)),
       console_(console),
-      planner_(cases, SuitePlanner::Use::suite),
+      planner_(cases, SuitePlanner::Use::suite, matrix.baseline),
       capacity_(setup_.parallel) {}
 
 PoolEnd SuiteEngine::run() {
@@ -45,6 +45,7 @@ PoolEnd SuiteEngine::run() {
 
 void SuiteEngine::start_next() {
   if (!capacity_.has_room(pool_.running()) || pool_.has_stopped() || !planner_.has_next()) return;
+  if (watch_.elapsed() >= setup_.budget && !planner_.has_decisive_recheck()) return;
   capacity_.note_start();
   const std::uint64_t seed = Rng(setup_.seed).fork(++runs_begun_).next() >> 33;
   const SuiteBatch batch = planner_.next(capacity_.jobs(), seed);
@@ -52,6 +53,7 @@ void SuiteEngine::start_next() {
                .target = matrix_.hunt->target,
                .seed = seed,
                .options = batch.options};
+  if (!setup_.shard.whole()) spec.id += fmt::format("-shard{}", setup_.shard.index + 1);
   spec.options.insert(setup_.options.begin(), setup_.options.end());
   spec.options["time-limit"] = fmt::format("{}s", batch.time_limit / std::chrono::seconds(1));
   const auto schedule = write_schedule(setup_.out, spec.id, batch.schedule);
@@ -82,7 +84,7 @@ void SuiteEngine::finish_run(const RunSpec& spec, const SuiteBatch& batch, Ended
   add_planned_run(matrix_, record);
   SuiteRun run = read_suite_run(directory, record, tally_);
   run.was_interrupted = was_interrupted;
-  planner_.learn(batch, run);
+  record.regression = learn_suite_run(planner_, batch, run, tally_);
   if (run.messages) (messages_ ? *messages_ : messages_.emplace()).add(*run.messages);
   tally_.add(record);
   console_.log(fmt::format("{}: {} after {:.1f} s, {:.1f} s of CPU, for {} tests from {}{}. {}", spec.id,

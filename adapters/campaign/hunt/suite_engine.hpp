@@ -2,6 +2,7 @@
 #pragma once
 
 #include "adapters/campaign/job_capacity.hpp"
+#include "adapters/campaign/ledger/shard.hpp"
 #include "adapters/campaign/run_job.hpp"
 #include "adapters/campaign/suite/suite_planner.hpp"
 #include "adapters/platform/progress.hpp"
@@ -14,7 +15,9 @@ class SuiteEngine {
     Options options;  // of every run
     std::filesystem::path out;
     std::uint64_t seed = 0;
-    std::size_t parallel = 0;  // 0: as many clusters as the cores allow
+    std::size_t parallel = 0;           // 0: as many clusters as the cores allow
+    Duration budget = Duration::max();  // After it, only rechecks begin.
+    Shard shard = {};
     // It is called with the tests whose results have become final.
     std::function<void(const std::vector<std::string_view>&)> on_settled;
   };
@@ -23,6 +26,8 @@ class SuiteEngine {
   SuiteEngine(Matrix& matrix, SuiteCases& cases, FindingTally& tally, Setup setup, Progress& console);
 
   PoolEnd run();
+  // After run(): whether the budget has left any case out.
+  [[nodiscard]] bool has_run_out_of_time() const { return !pool_.has_stopped() && planner_.cases_left() > 0; }
   // Of all runs that have read messages.
   [[nodiscard]] const std::optional<MessageSummary>& messages() const { return messages_; }
 

@@ -1,5 +1,6 @@
 #include "earlier.hpp"
 
+#include <faultline/formats.hpp>
 #include <faultline/identity.hpp>
 
 #include <fmt/format.h>
@@ -22,7 +23,7 @@ std::string cell_name(const CampaignCell& cell) { return cell.target + " × " + 
 // The files of version 0.1 have neither causes nor signatures, but the id of a finding of the nodes covers its signature.
 bool is_same(const PastFinding& past, const CampaignFinding& finding) {
   if (past.id == finding.id) return true;
-  if (past.target != finding.target) return false;
+  if (past.target != finding.target || finding.is_regression) return false;
   if ((past.cause.empty() && finding.is_of_nodes) || finding.anomaly == broken_rule_class)
     return std::ranges::count(finding.former_ids, past.id) > 0;
   return std::ranges::any_of(finding.classes, [&](const std::string& name) {
@@ -65,6 +66,8 @@ std::string to_json(const PastCampaign& record) {
                                   {"runs", f.runs}});
   }
   object["cells"] = record.cells;
+  if (!c.commit.empty()) object["commit"] = c.commit;
+  if (!record.marks.empty()) object["marks"] = Json::parse(faultline::to_json(marks_to_value(record.marks)));
   return object.dump(1, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
@@ -96,6 +99,9 @@ Result<PastCampaign> past_from(std::string_view json) try {
   }
   record.cells = object.at("cells").get<std::vector<std::string>>();
   c.findings = record.findings.size();
+  c.commit = object.value("commit", "");
+  if (const auto marks = parse_json(object.value("marks", Json()).dump()))
+    record.marks = marks_from_value(marks.value());
   return record;
 } catch (const nlohmann::json::exception& error) {
   return Error::environment(fmt::format("it is not the record of a campaign: {}", error.what()));
@@ -113,7 +119,8 @@ PastCampaign past_of(const CampaignReport& report) {
                    .known = counts.known,
                    .unknown = counts.unknown,
                    .broken = counts.broken,
-                   .seconds = report.seconds};
+                   .seconds = report.seconds,
+                   .commit = report.commit};
   for (const CampaignFinding& f : report.findings) {
     record.findings.push_back({.id = f.id,
                                .target = f.target,
@@ -128,6 +135,19 @@ PastCampaign past_of(const CampaignReport& report) {
     if (cell.runs > cell.not_run) record.cells.push_back(cell_name(cell));
   }
   return record;
+}
+
+Baseline baseline_of(const std::vector<PastCampaign>& earlier) {
+  Baseline baseline;
+  for (const PastCampaign& night : earlier) {
+    baseline.utc = night.counts.utc;
+    baseline.commit = night.counts.commit;
+    baseline.add_night(night.marks);
+    for (const PastFinding& finding : night.findings) {
+      if (finding.known) baseline.accepted_findings.insert(finding.id);
+    }
+  }
+  return baseline;
 }
 
 void compare(CampaignReport& report, const std::vector<PastCampaign>& earlier) {

@@ -13,6 +13,8 @@
 #include <string_view>
 #include <vector>
 
+#include "adapters/campaign/compare/marks.hpp"
+
 namespace faultline::campaign {
 
 struct PastFinding {
@@ -28,12 +30,16 @@ struct PastCampaign {
   std::vector<PastFinding> findings;
   std::vector<std::string> cells;                             // "target × workload × nemesis" that ran
   double seconds_per_simulated = 0, seconds_beside_live = 0;  // for the next campaign's estimate; 0: none ran
+  TestMarks marks = {};                                       // of a hunt of a Raft
 };
 
 Result<PastCampaign> past_from(std::string_view json);
 std::string to_json(const PastCampaign& past);
 // What this campaign leaves for the next ones.
 PastCampaign past_of(const CampaignReport& report);
+
+// `earlier` is oldest first.
+Baseline baseline_of(const std::vector<PastCampaign>& earlier);
 
 // Marks what is new or seen before, adds the trend and what was not seen again. `earlier` is oldest first and all of this campaign.
 void compare(CampaignReport& report, const std::vector<PastCampaign>& earlier);

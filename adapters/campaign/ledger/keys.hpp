@@ -64,6 +64,8 @@ inline constexpr ReferenceRow campaign_keys[] = {
     {"[[known]]", "says", "Optional: a part of the sentence that explains the failure"},
     {"[[known]]", "workload", "Optional: only in runs of this workload"},
     {"[[known]]", "nemesis", "Optional: only in runs of this fault mix"},
+    {"[[known]]", "tests",
+     "Optional: the tests of the Raft suite that it fails. It is new if it keeps failing any other test"},
     {"[[known]]", "until", "The last day on which the failure is accepted, as in `2027-03-01`"},
     {"[[known]]", "why", "The reason, for the report"},
     {"[hunt]", "target", "The system to hunt, named as in a matrix"},

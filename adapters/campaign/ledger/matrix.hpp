@@ -21,6 +21,8 @@
 #include <utility>
 #include <vector>
 
+#include "adapters/campaign/compare/marks.hpp"
+
 namespace faultline::campaign {
 
 // Of the file: 1-based.
@@ -100,6 +102,8 @@ struct Matrix {
   std::optional<Hunt> hunt = {};
   std::string hash;         // of all that decides what is run
   std::string tested = {};  // a digest of the programs and descriptions, which the command line adds
+  std::string commit = {};  // of the tested system, likewise
+  Baseline baseline = {};   // from the earlier nights, or from --baseline
 
   [[nodiscard]] bool simulated(const RunSpec& run) const { return targets[run.target].simulated; }
 };

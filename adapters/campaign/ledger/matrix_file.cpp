@@ -80,6 +80,7 @@ class Reader {
     if (!etcd_list_) return;
     constexpr std::string_view shipped =
 #include "etcd_known.inc"
+#include "nemesis/suite/catalogue.hpp"
         ;
     std::set<std::string> used{file_.hunted.text};
     for (const Block& block : file_.blocks) {
@@ -548,6 +549,13 @@ class Reader {
         for (Item& item : texts_of(node, name)) known.classes.push_back(std::move(item.text));
       } else if (name == "cause") {
         for (Item& item : texts_of(node, name)) known.causes.push_back(std::move(item.text));
+      } else if (name == "tests") {
+        for (Item& item : texts_of(node, name)) {
+          if (const auto test = suite::find_test(item.text); !test)
+            problem(item.place,
+                    "tests: " + test.error().message + "; name whole tests, as `faultline suite --list` does");
+          known.tests.push_back(std::move(item.text));
+        }
       } else if (texts.contains(name)) {
         const auto text = string_of(node, name);
         if (text) *texts.at(name) = *text;

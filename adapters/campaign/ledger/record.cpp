@@ -296,6 +296,8 @@ std::string to_line(const Record& record, bool with_measured) {
     object["planned"] = {{"seed", planned->seed}, {"stage", planned->stage}, {"options", planned->options}};
     if (!planned->sampled.empty()) object["planned"]["sampled"] = planned->sampled;
   }
+  if (const Regression& regression = record.regression; !regression.findings.empty())
+    object["regression"] = {{"test", regression.test}, {"findings", regression.findings}};
   if (record.vacuous) object["vacuous"] = true;
   object["operations"] = record.operations;
   object["ok"] = record.ok;
@@ -335,6 +337,8 @@ Result<Record> record_from(std::string_view line) {
   if (const Json& planned = object_in(object, "planned"); !planned.empty())
     record.planned = {number_in(planned, "seed"), text_in(planned, "stage"), options_in(planned, "options"),
                       options_in(planned, "sampled")};
+  const Json& regression = object_in(object, "regression");
+  record.regression = {text_in(regression, "test"), texts_in(regression, "findings")};
   record.vacuous = flag_in(object, "vacuous");
   if (object.contains("tested")) record.goals = read_goals(line);
   if (object.contains("properties")) record.properties = read_properties(line);

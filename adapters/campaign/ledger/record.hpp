@@ -53,6 +53,12 @@ struct Planned {
   Options sampled = {};  // the settings of the system that the run's seed chose
 };
 
+// The known findings that one run does not accept, because it has confirmed that they fail a further test.
+struct Regression {
+  std::string test = {};
+  std::vector<std::string> findings = {};  // their ids; empty in all other runs
+};
+
 struct Record {
   std::size_t index = none;
   std::string run;  // its id
@@ -75,6 +81,7 @@ struct Record {
   std::vector<TestGoal> goals = {};     // of a live run
   std::vector<Property> properties = {};
   std::vector<std::string> excused_causes = {};  // of failures of nodes that are no findings
+  Regression regression = {};
 
   // The classes of its findings, each once.
   [[nodiscard]] std::vector<std::string> classes() const;

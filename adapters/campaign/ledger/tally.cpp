@@ -106,6 +106,17 @@ std::vector<Finding> harms_under(const Finding& rule, const Record& record) {
   return harms;
 }
 
+// One cause shows as several classes, and has others filed under it. Each of them breaks its own property.
+void add_symptoms(std::vector<Finding>& symptoms, const Finding& finding, const Record& record) {
+  for (const Finding& other : record.findings) {
+    const auto is_alike = [&other](const Finding& listed) {
+      return property_of(listed) == property_of(other) && listed.is_of_nodes() == other.is_of_nodes() && listed.own_cause == other.own_cause;
+    };
+    if (finding_name(other) == finding_name(finding) && std::ranges::none_of(symptoms, is_alike))
+      symptoms.push_back(other);
+  }
+}
+
 }  // namespace
 
 FindingTally::FindingTally(const Matrix& matrix, std::string today, std::string directory)
@@ -114,6 +125,29 @@ FindingTally::FindingTally(const Matrix& matrix, std::string today, std::string 
 FindingScope FindingTally::scope_of(const Record& record) const {
   const Cell& cell = matrix_.cells[matrix_.runs[record.index].cell];
   return {.target = matrix_.targets[cell.target].name, .workload = cell.workload, .nemesis = cell.nemesis};
+}
+
+Sighting FindingTally::sighting_of(const Finding& finding, const std::string& id, const Record& record) const {
+  const FindingScope scope = scope_of(record);
+  const auto match = [&](const Finding& one) { return match_known(matrix_.known, scope, one, today_); };
+  // A table for a harm may date from before the messages were read, and then stands for the rule behind that harm. If
+  // it names tests, or if the baseline has not accepted this rule, the rule is another bug.
+  const auto stands_for_rule = [](const KnownMatch& known) { return known.is_accepted && known.table->tests.empty(); };
+  const bool is_new_rule = !matrix_.baseline.marks.empty() && !matrix_.baseline.accepted_findings.contains(id);
+  const std::vector<Finding> harms = harms_under(finding, record);
+  const bool are_harms_known = !is_new_rule && !harms.empty() && std::ranges::all_of(harms, stands_for_rule, match);
+  const Finding& listed = are_harms_known && !match(finding).is_accepted ? harms.front() : finding;
+
+  Sighting sighting{.finding = finding, .id = id, .known = match(listed), .is_limited_to_tests = true};
+  for (const KnownFinding& table : matrix_.known) {
+    if (!match_known({&table, 1}, scope, listed, today_).is_accepted) continue;
+    sighting.named_tests.insert(table.tests.begin(), table.tests.end());
+    if (table.tests.empty()) sighting.is_limited_to_tests = false;
+  }
+  if (std::ranges::count(record.regression.findings, id) == 0 || sighting.named_tests.contains(record.regression.test))
+    return sighting;
+  return {
+      .finding = finding, .id = finding_id(scope.target + " regression", finding), .known = {}, .is_regression = true};
 }
 
 std::vector<Sighting> FindingTally::identify(const Record& record) const {
@@ -128,10 +162,7 @@ std::vector<Sighting> FindingTally::identify(const Record& record) const {
       return old.first.first == scope.target && same_finding(old.second, finding) && !is_taken;
     });
     if (ancestor != inherited_.end() && !finding.cause.empty() && runs_with(id) == 0) id = ancestor->first.second;
-    const auto match = [&](const Finding& one) { return match_known(matrix_.known, scope, one, today_); };
-    const std::vector<Finding> harms = harms_under(finding, record);
-    const bool are_harms_known = !harms.empty() && std::ranges::all_of(harms, &KnownMatch::is_accepted, match);
-    sightings.push_back({finding, id, match(are_harms_known && !match(finding).is_accepted ? harms.front() : finding)});
+    sightings.push_back(sighting_of(finding, id, record));
   }
   return sightings;
 }
@@ -164,6 +195,7 @@ FindingTally::Entry FindingTally::first_entry(const Record& record, const Sighti
                         .shape = "not shrunk"};
   shown.sentence = finding.sentence;
   shown.is_of_nodes = finding.is_of_nodes();
+  shown.is_regression = sighting.is_regression;
   if (const KnownFinding* table = sighting.known.table) {
     shown.state = sighting.known.is_accepted ? FindingState::known : FindingState::overdue;
     shown.why = table->why;
@@ -217,6 +249,7 @@ void FindingTally::count(const Record& record, const Sighting& sighting) {
   if (shown.cause.empty()) shown.cause = finding.cause;
   std::erase_if(shown.only_with, [&](const std::string& cause) { return !has_cause(record, cause); });
   remember(shown.classes, finding.detector);
+  add_symptoms(shown.symptoms, finding, record);
   remember(shown.mixes, scope.nemesis);
   remember(shown.run_ids, run.id);
   if (!record.measured.directory.empty() && shown.run_ids.back() == run.id)

@@ -17,6 +17,9 @@ struct Sighting {
   Finding finding;
   std::string id;
   KnownMatch known;
+  std::set<std::string> named_tests = {};  // by the tables that accept it
+  bool is_limited_to_tests = false;        // Each of those tables names some.
+  bool is_regression = false;              // see Regression
 };
 
 class FindingTally {
@@ -53,6 +56,7 @@ class FindingTally {
   };
 
   [[nodiscard]] FindingScope scope_of(const Record& record) const;
+  [[nodiscard]] Sighting sighting_of(const Finding& finding, const std::string& id, const Record& record) const;
   [[nodiscard]] Entry first_entry(const Record& record, const Sighting& sighting) const;
   void count(const Record& record, const Sighting& sighting);
   // The entry's finding, with the runs that could have shown it.

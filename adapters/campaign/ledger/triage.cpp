@@ -163,6 +163,8 @@ std::string result_json(const Matrix& matrix, const CampaignReport& report, cons
               {"idle", counts.idle},
               {"broken", counts.broken},
               {"canaries_missed", counts.canaries_missed}};
+  if (!report.commit.empty()) object["commit"] = report.commit;
+  if (!report.test_marks.empty()) object["tests"] = report.test_marks;
   const auto list = [&](const char* name) -> Json& { return object[name] = Json::array(); };
   Json& findings = list("findings");
   for (const CampaignFinding& f : report.findings) {
@@ -179,6 +181,7 @@ std::string result_json(const Matrix& matrix, const CampaignReport& report, cons
     if (!f.common_settings.empty()) one["common_settings"] = f.common_settings;
     if (!f.only_with.empty()) one["only_with"] = f.only_with;
     if (!f.first_failing.empty()) one["first_failing"] = f.first_failing;
+    if (!f.tests.empty()) one["tests"] = f.tests;
     one["examples"] = f.run_ids;
     findings.push_back(std::move(one));
   }

@@ -98,6 +98,10 @@ BrokenRule broken_rule_of(const std::vector<Sighted>& group) {
 
 }  // namespace
 
+bool is_about(std::string_view test, const RuleViolation& violation) {
+  return std::ranges::count(tests_of(violation), test) > 0;
+}
+
 std::vector<BrokenRule> broken_rules_in(const SuiteCases& cases) {
   using Key = std::pair<RaftRule, Interruption>;
   std::map<Key, std::vector<Sighted>> groups;

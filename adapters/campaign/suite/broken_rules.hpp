@@ -15,6 +15,9 @@ struct BrokenRule {
   bool damages_every_cluster = false;  // The logs differ without any fault.
 };
 
+// Whether the test is about this rule, or about one way to break it.
+bool is_about(std::string_view test, const RuleViolation& violation);
+
 // REQUIRES: the cases outlive the result.
 std::vector<BrokenRule> broken_rules_in(const SuiteCases& cases);
 

@@ -174,6 +174,25 @@ SuiteCases enumerate_cases(const std::vector<ChosenVariant>& variants, const Sui
   return cases;
 }
 
+// The longest test that is left goes to the shard with the least work.
+std::set<std::string_view> tests_of_shard(const Shard& shard) {
+  std::multimap<int, std::string_view, std::greater<>> by_stories;
+  for (const suite::Test* test : suite::tests_in_order()) {
+    int stories = 0;
+    for (const ChosenVariant& variant : variants_of(*test, false))
+      stories += variant.needs.groups.contains("upgrade") ? 1 : variant.needs.stories;  // Few suites have one.
+    by_stories.emplace(stories, test->name);
+  }
+  std::vector<int> work(std::min(shard.count, by_stories.size()));
+  std::set<std::string_view> own;
+  for (const auto& [stories, test] : by_stories) {
+    const auto least = std::ranges::min_element(work);
+    *least += stories;
+    if (static_cast<std::size_t>(least - work.begin()) == shard.index) own.insert(test);
+  }
+  return own;
+}
+
 void order_by_test(SuiteCases& cases) {
   const auto& order = suite::tests_in_order();
   std::ranges::stable_sort(cases, {}, [&](const SuiteCase& one) {

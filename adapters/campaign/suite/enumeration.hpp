@@ -4,6 +4,7 @@
 // an exchange the most messages. The first variant of each test is also played with the other settings.
 #pragma once
 
+#include "adapters/campaign/ledger/shard.hpp"
 #include "nemesis/suite/catalogue.hpp"
 #include "suite_cases.hpp"
 
@@ -44,5 +45,7 @@ Result<std::vector<ChosenVariant>> choose_variants(const std::vector<std::string
 SuiteCases enumerate_cases(const std::vector<ChosenVariant>& variants, const SuiteOffer& offer);
 // Puts the cases of each test together, the basics first, so that one test after the other gets its result.
 void order_by_test(SuiteCases& cases);
+// The tests that one shard plays. They follow from the catalogue alone, so all machines agree on them.
+std::set<std::string_view> tests_of_shard(const Shard& shard);
 
 }  // namespace faultline::campaign

@@ -3,14 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
-#include "history/raft/raft_rules.hpp"
-#include "history/raft/rule_notes.hpp"
-#include "nemesis/fields.hpp"
-
 namespace faultline::campaign {
-
-using namespace stored_fields;
-
 namespace {
 
 SuiteCases::iterator find_case(SuiteCases& cases, const SuiteCase& wanted) {
@@ -19,47 +12,14 @@ SuiteCases::iterator find_case(SuiteCases& cases, const SuiteCase& wanted) {
   });
 }
 
-void take_results(SuiteCase& to, const SuiteCase& from) {
-  if (to.lack.empty()) to.lack = from.lack;
-  to.passes = from.passes;
-  to.misses = from.misses;
-  to.missed_step = from.missed_step;
-  to.is_undecided = from.is_undecided;
-  to.incidents = from.incidents;
-  to.blame = from.blame;
-  to.rule_sightings = from.rule_sightings;
-}
-
-Incident stored_incident(const SuiteCase& one) {
-  return one.blame == Blame::cleared ? Incident() : one.main_incident();
-}
-
-// Without the pictures, which their runs have.
-Value sightings_to_value(const std::vector<RuleSighting>& sightings) {
-  std::vector<Value> list;
-  for (const auto& [violation, incident, is_after_decisive_step] : sightings) {
-    const RuleViolation brief{.rule = violation->rule,
-                              .interruption = violation->interruption,
-                              .sentence = violation->sentence,
-                              .circumstance = violation->circumstance};
-    list.push_back(Value::map({{"violation", violation_note(brief).value},
-                               {"finding", incident.finding},
-                               {"known", incident.is_known},
-                               {"decisive", is_after_decisive_step}}));
-  }
-  return Value::list(std::move(list));
-}
-
-std::vector<RuleSighting> sightings_from_value(const Value& list) {
-  std::vector<RuleSighting> sightings;
-  for (const Value& stored : items_in(list)) {
-    const auto violation = std::make_shared<const RuleViolation>(stored_violation(stored.get("violation")));
-    const Incident incident{.finding = as_string(stored.get("finding")),
-                            .is_known = stored.get("known") == Value(true)};
-    if (find_raft_rule(violation->rule) != nullptr)
-      sightings.push_back({violation, incident, stored.get("decisive") == Value(true)});
-  }
-  return sightings;
+// What is not stored comes from the plan.
+SuiteCase resumed_case(const SuiteCase& planned, SuiteCase stored) {
+  if (!planned.lack.empty()) stored.lack = planned.lack;
+  stored.compaction = planned.compaction;
+  stored.watches_files = planned.watches_files;
+  stored.client_timeout = planned.client_timeout;
+  stored.runs_alone = stored.runs_alone || planned.runs_alone;
+  return stored;
 }
 
 }  // namespace
@@ -77,7 +37,8 @@ const Incident& SuiteCase::main_incident() const {
 
 void merge_cases(SuiteCases& cases, const SuiteCases& others) {
   const auto weight = [](const SuiteCase& one) {
-    return std::tuple(one.blame == Blame::own, one.blame != Blame::cleared, !stored_incident(one).is_known,
+    const bool has_new_finding = std::ranges::count(one.incidents, false, &Incident::is_known) > 0;
+    return std::tuple(one.recheck.is_confirmed(), has_new_finding, one.blame == Blame::own, one.blame != Blame::cleared,
                       one.rule_sightings.size(), one.passes, one.misses, !one.lack.empty());
   };
   for (const SuiteCase& other : others) {
@@ -92,55 +53,9 @@ void merge_cases(SuiteCases& cases, const SuiteCases& others) {
 
 SuiteCases resume_cases(SuiteCases planned, const SuiteCases& stored) {
   for (const SuiteCase& earlier : stored) {
-    if (const auto own = find_case(planned, earlier); own != planned.end()) take_results(*own, earlier);
+    if (const auto own = find_case(planned, earlier); own != planned.end()) *own = resumed_case(*own, earlier);
   }
   return planned;
-}
-
-Value cases_to_value(const SuiteCases& cases) {
-  std::vector<Value> list;
-  for (const SuiteCase& one : cases) {
-    std::vector<Value::Entry> settings;
-    for (const auto& [name, text] : one.settings) settings.emplace_back(name, text);
-    list.push_back(Value::map({{"test", one.test},
-                               {"variant", one.variant},
-                               {"restart", one.restart},
-                               {"settings", Value::map(std::move(settings))},
-                               {"lack", one.lack},
-                               {"passes", count_value(one.passes)},
-                               {"misses", count_value(one.misses)},
-                               {"missed_step", one.missed_step},
-                               {"undecided", one.is_undecided},
-                               {"finding", stored_incident(one).finding},
-                               {"foreign", one.blame == Blame::foreign},
-                               {"rules", sightings_to_value(one.rule_sightings)},
-                               {"known", stored_incident(one).is_known}}));
-  }
-  return Value::list(std::move(list));
-}
-
-SuiteCases cases_from_value(const Value& value) {
-  SuiteCases cases;
-  for (const Value& stored : items_in(value)) {
-    Options settings;
-    for (const auto& [name, text] : entries_in(stored.get("settings"))) settings[as_string(name)] = as_string(text);
-    cases.push_back({.test = as_string(stored.get("test")),
-                     .variant = as_string(stored.get("variant")),
-                     .restart = as_string(stored.get("restart")),
-                     .settings = std::move(settings),
-                     .lack = as_string(stored.get("lack")),
-                     .passes = as_count(stored.get("passes")),
-                     .misses = as_count(stored.get("misses")),
-                     .missed_step = as_string(stored.get("missed_step")),
-                     .is_undecided = stored.get("undecided") == Value(true),
-                     .rule_sightings = sightings_from_value(stored.get("rules"))});
-    const std::string finding = as_string(stored.get("finding"));
-    if (finding.empty()) continue;
-    cases.back().incidents = {
-        {.finding = finding, .all_findings = {finding}, .is_known = stored.get("known") == Value(true)}};
-    cases.back().blame = stored.get("foreign") == Value(true) ? Blame::foreign : Blame::own;
-  }
-  return cases;
 }
 
 }  // namespace faultline::campaign

@@ -25,7 +25,7 @@ struct Incident {
   std::string finding;                      // its id
   std::set<std::string> all_findings = {};  // of that run
   bool is_known = false;
-  std::optional<suite::Harm> harm = {};  // It is not stored.
+  std::optional<suite::Harm> harm = {};
   Circumstance circumstance = Circumstance::fitting;
   bool was_alone = false;  // No other case had been played on that cluster.
   std::string directory = {}, sentence = {};
@@ -46,6 +46,16 @@ enum class Blame : std::uint8_t {
   own,
   unproved,  // The harm fits the rule, but has not recurred alone, or no control could be played.
   foreign,   // The harm keeps coming, but not from the decisive step.
+};
+
+// The further runs of a case that has met a known finding unexpectedly; see compare/rechecks.hpp.
+struct Recheck {
+  static constexpr std::size_t needed_failures = 3;
+
+  bool is_due = false;
+  std::size_t runs = 0, failures = 0, passes = 0;  // A run that misses the test's situation is neither.
+
+  [[nodiscard]] bool is_confirmed() const { return failures >= needed_failures; }
 };
 
 struct SuiteCase {
@@ -75,6 +85,10 @@ struct SuiteCase {
   // The runs without its decisive step, and those of them that were played to the end without harm.
   std::size_t controls = 0, clean_controls = 0;
   std::vector<RuleSighting> rule_sightings = {};
+  // The ids of the findings that it has met on a new cluster, and of the broken rules that it is about.
+  std::set<std::string> findings_met = {};
+  Recheck recheck = {};
+  double seconds = 0;  // its share of all its runs
 
   [[nodiscard]] bool changes_members() const { return needs.groups.contains("membership"); }
   [[nodiscard]] bool is_minor() const;  // see suite::Test
@@ -90,9 +104,5 @@ using SuiteCases = std::vector<SuiteCase>;
 void merge_cases(SuiteCases& cases, const SuiteCases& others);
 // Gives the planned cases the results that were stored for them.
 SuiteCases resume_cases(SuiteCases planned, const SuiteCases& stored);
-
-// Only the identity and the results of the cases are stored.
-Value cases_to_value(const SuiteCases& cases);
-SuiteCases cases_from_value(const Value& value);
 
 }  // namespace faultline::campaign

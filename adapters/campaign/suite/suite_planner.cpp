@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "adapters/campaign/compare/rechecks.hpp"
 #include "blame.hpp"
 #include "history/raft/raft_rules.hpp"
 
@@ -100,6 +101,37 @@ bool recurs(const Incident& incident, const SuiteCase& one) {
   });
 }
 
+// The violation, if the finding is a broken rule that explains no harm.
+const RuleViolation* harmless_violation(const Sighting& seen, const SuiteRun& run) {
+  const bool explains_harm = std::ranges::count(run.record.findings, seen.finding.cause, &Finding::cause) > 1;
+  if (seen.finding.detector != broken_rule_class || explains_harm) return nullptr;
+  const auto found = std::ranges::find_if(
+      run.violations, [&](const RuleViolation& one) { return signature_of(one) == seen.finding.signature; });
+  return found == run.violations.end() ? nullptr : &*found;
+}
+
+// A run reports each broken rule once, so that one counts for all of its tests that are about the rule.
+bool is_met_at(std::size_t position, const Sighting& seen, const SuiteRun& run) {
+  if (const RuleViolation* violation = harmless_violation(seen, run))
+    return position < run.episodes.size() && is_about(run.episodes[position].episode.test, *violation);
+  return position == episode_at(run.episodes, evident_at(seen.finding));
+}
+
+// The start of the cluster and the checks are shared evenly.
+void add_times(SuiteCases& cases, const SuiteBatch& batch, const SuiteRun& run) {
+  const std::size_t begun = std::clamp<std::size_t>(run.episodes.size(), 1, batch.cases.size());
+  double rest = run.record.measured.seconds;
+  for (std::size_t position = 0; position < std::min(begun, run.episodes.size()); ++position) {
+    const composed::EpisodeRecord& episode = run.episodes[position];
+    if (episode.ended == no_time) continue;
+    const double seconds = std::chrono::duration<double>(episode.ended - episode.began).count();
+    cases[batch.cases[position]].seconds += seconds;
+    rest -= seconds;
+  }
+  for (std::size_t position = 0; position < begun; ++position)
+    cases[batch.cases[position]].seconds += std::max(rest, 0.0) / static_cast<double>(begun);
+}
+
 // With its final restart.
 std::set<suite::Basic> basics_of(const SuiteCase& one) {
   std::set<suite::Basic> basics = one.needs.basics;
@@ -111,7 +143,15 @@ std::set<suite::Basic> basics_of(const SuiteCase& one) {
 
 }  // namespace
 
-SuitePlanner::SuitePlanner(SuiteCases& cases, Use use) : cases_(cases), use_(use), running_(cases.size()) { review(); }
+std::size_t& SuitePlanner::Runs::of(const SuiteBatch& batch) {
+  if (batch.is_recheck) return rechecks;
+  return batch.is_control ? controls : plays;
+}
+
+SuitePlanner::SuitePlanner(SuiteCases& cases, Use use, Baseline baseline)
+    : cases_(cases), use_(use), baseline_(std::move(baseline)), running_(cases.size()) {
+  review();
+}
 
 SuitePlanner::Runs SuitePlanner::runs_owed(const SuiteCase& one, const Problems& problems) const {
   constexpr std::size_t most_unexplained = 2;
@@ -147,7 +187,9 @@ void SuitePlanner::review() {
   unsettled_.clear();
   for (const SuiteCase& one : cases_) {
     owed_.push_back(runs_owed(one, problems));
-    if (!is_open(owed_.size() - 1) || use_ == Use::hunt) continue;
+    const FoundProblem* blocker = problems.has_failed_premise(one) ? problems.blocker_of(one) : nullptr;
+    if (blocker == nullptr || blocker->incident->is_known) owed_.back().rechecks = rechecks_owed(one, cases_);
+    if (!is_open(owed_.size() - 1) || use_ != Use::suite) continue;
     // Nearly all cases need these two, and could not begin if they always waited.
     const auto basic = suite::find_test(one.test).value()->proves;
     const bool is_presumed = basic == suite::Basic::reconnection || basic == suite::Basic::failover;
@@ -160,18 +202,27 @@ void SuitePlanner::review() {
 std::vector<std::size_t> SuitePlanner::waiting_cases() const {
   std::vector<std::size_t> waiting;
   for (std::size_t index = 0; index < cases_.size(); ++index) {
+    if (awaits_recheck(index)) {
+      waiting.push_back(index);
+      continue;
+    }
     if (owed_[index].plays <= running_[index].plays && owed_[index].controls <= running_[index].controls) continue;
     const auto is_unsettled = [this](suite::Basic basic) { return unsettled_.contains(basic); };
     if (unsettled_.empty() || std::ranges::none_of(basics_of(cases_[index]), is_unsettled)) waiting.push_back(index);
   }
   std::ranges::stable_sort(waiting, {}, [this](std::size_t index) {
     const SuiteCase& one = cases_[index];
-    return std::pair(one.blame != Blame::suspected, use_ == Use::hunt ? one.misses : 0);
+    return std::tuple(!awaits_recheck(index), one.blame != Blame::suspected, use_ == Use::suite ? 0 : one.misses);
   });
   return waiting;
 }
 
 bool SuitePlanner::has_next() const { return !waiting_cases().empty(); }
+
+bool SuitePlanner::has_decisive_recheck() const {
+  return has_next() && awaits_recheck(waiting_cases().front()) &&
+         std::ranges::none_of(cases_, &Recheck::is_confirmed, &SuiteCase::recheck);
+}
 
 bool SuitePlanner::is_next_test_untried() const {
   const std::string& test = cases_[waiting_cases().front()].test;
@@ -208,6 +259,7 @@ std::vector<std::size_t> SuitePlanner::choose_cases(std::size_t clusters) const 
   const std::vector<std::size_t> waiting = waiting_cases();
   const SuiteCase& first = cases_[waiting.front()];
   std::vector<std::size_t> chosen, member_changes;
+  if (awaits_recheck(waiting.front())) return {waiting.front()};
   if (first.runs_alone) {
     chosen.assign(first.needs.stories > 1 ? 1 : rounds_alone, waiting.front());
     return chosen;
@@ -246,13 +298,13 @@ SuiteBatch SuitePlanner::next(std::size_t clusters, std::uint64_t seed) {
   constexpr int elections_for_a_test = 60, elections_for_a_client = 7;
   SuiteBatch batch{.cases = choose_cases(clusters), .schedule = {.seed = seed, .decisions = {}}};
   const std::size_t front = batch.cases.front();
-  batch.is_control = owed_[front].plays <= running_[front].plays;
-  batch.is_repeat = !batch.is_control && cases_[front].blame == Blame::suspected;
+  batch.is_recheck = awaits_recheck(front);
+  batch.is_control = !batch.is_recheck && owed_[front].plays <= running_[front].plays;
+  batch.is_repeat = !batch.is_recheck && !batch.is_control && cases_[front].blame == Blame::suspected;
   Rng rng = Rng(seed).fork("suite");
   for (const std::size_t index : batch.cases)
     batch.schedule.episodes.push_back(episode_for(cases_[index], batch.is_control, 1 + rng.below(9999)));
-  for (const std::size_t index : distinct_cases(batch))
-    ++(batch.is_control ? running_[index].controls : running_[index].plays);
+  for (const std::size_t index : distinct_cases(batch)) ++running_[index].of(batch);
 
   const SuiteCase& first = cases_[batch.cases.front()];
   if (const std::vector<Duration>& measured = elections_[first.settings]; !measured.empty())
@@ -306,8 +358,7 @@ SuiteRun SuitePlanner::learn_violations(const SuiteBatch& batch, SuiteRun run) {
     if (seen == run.sightings.end()) continue;
     sighting.incident.finding = seen->id;
     sighting.incident.is_known = seen->known.is_accepted;
-    const bool explains_harm = std::ranges::count(run.record.findings, seen->finding.cause, &Finding::cause) > 1;
-    if (explains_harm) continue;
+    if (harmless_violation(*seen, run) == nullptr) continue;
     run.sightings.erase(seen);
     if (run.sightings.empty()) run.record.outcome = run.is_sound_but_for_rules ? Outcome::valid : Outcome::unknown;
   }
@@ -372,10 +423,38 @@ void SuitePlanner::learn_results(const SuiteBatch& batch, const SuiteRun& run) {
   }
 }
 
+Regression SuitePlanner::regression_in(const SuiteBatch& batch, const SuiteRun& run) const {
+  const SuiteCase& one = cases_[batch.cases.front()];
+  if (!batch.is_recheck || !is_recheck_open(one) || one.recheck.failures + 1 < Recheck::needed_failures) return {};
+  Regression regression{.test = one.test};
+  for (const Sighting& seen : run.sightings) {
+    if (is_met_at(0, seen, run) && is_unexpected(seen, one, baseline_)) regression.findings.push_back(seen.id);
+  }
+  return regression;
+}
+
+bool SuitePlanner::learn_findings_met(const SuiteBatch& batch, const SuiteRun& run) {
+  bool has_unexpected = !run.record.regression.findings.empty();
+  for (std::size_t position = 0; position < batch.cases.size(); ++position) {
+    SuiteCase& one = cases_[batch.cases[position]];
+    for (const Sighting& seen : run.sightings) {
+      if (!is_met_at(position, seen, run)) continue;
+      const bool was_alone = batch.cases[position] == batch.cases.front();
+      if (was_alone || harmless_violation(seen, run) != nullptr) one.findings_met.insert(seen.id);
+      if (is_unexpected(seen, one, baseline_)) has_unexpected = one.recheck.is_due = true;
+    }
+  }
+  return has_unexpected;
+}
+
 void SuitePlanner::learn(const SuiteBatch& batch, const SuiteRun& whole_run) {
+  SuiteCase& first = cases_[batch.cases.front()];
+  const std::size_t passes_before = first.passes;
+  const bool has_unexpected = learn_findings_met(batch, whole_run);
+  add_times(cases_, batch, whole_run);
   const SuiteRun run = learn_violations(batch, whole_run);
   for (const std::size_t index : distinct_cases(batch)) {
-    --(batch.is_control ? running_[index].controls : running_[index].plays);
+    --running_[index].of(batch);
     if (batch.is_control) ++cases_[index].controls;
     if (batch.is_repeat) ++cases_[index].repeats;
   }
@@ -391,8 +470,13 @@ void SuitePlanner::learn(const SuiteBatch& batch, const SuiteRun& whole_run) {
   } else {
     learn_incident(batch, run);
   }
+  if (batch.is_recheck && is_recheck_open(first)) {
+    ++first.recheck.runs;
+    if (has_unexpected) ++first.recheck.failures;
+    if (!has_unexpected && first.passes > passes_before) ++first.recheck.passes;
+  }
   for (const std::size_t index : distinct_cases(batch)) {
-    if (use_ == Use::suite) cases_[index].blame = blame_of(cases_[index]);
+    if (use_ != Use::hunt) cases_[index].blame = blame_of(cases_[index]);
   }
   review();
 }

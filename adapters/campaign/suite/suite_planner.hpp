@@ -23,7 +23,8 @@ inline constexpr const char* suite_stage = "suite";
 struct SuiteBatch {
   std::vector<std::size_t> cases;  // the index of each episode's case
   bool is_control = false;
-  bool is_repeat = false;  // of a suspected case
+  bool is_repeat = false;   // of a suspected case
+  bool is_recheck = false;  // see compare/rechecks.hpp
   Schedule schedule = {};
   Options options = {};   // for `run`, beside the user's and the schedule
   Duration time_limit{};  // The run ends earlier, with its last episode.
@@ -42,17 +43,22 @@ struct SuiteRun {
 
 class SuitePlanner {
  public:
-  // A hunt examines its findings itself, so there a case is not played again after an incident.
+  // A hunt examines its findings itself, so there a case is not played again after an incident. A night is a hunt
+  // whose marks are compared, so it plays repeats and controls as the suite does.
   // REQUIRES: `cases` outlives the planner.
-  enum class Use : std::uint8_t { suite, hunt };
-  SuitePlanner(SuiteCases& cases, Use use);
+  enum class Use : std::uint8_t { suite, hunt, night };
+  SuitePlanner(SuiteCases& cases, Use use, Baseline baseline = {});
 
   // While batches are running, their results may call for further ones.
   [[nodiscard]] bool has_next() const;
+  // Whether the next batch is a recheck on which the verdict depends. It is played even after the budget.
+  [[nodiscard]] bool has_decisive_recheck() const;
   // REQUIRES: has_next().
   [[nodiscard]] bool is_next_test_untried() const;
   // `clusters` run side by side, and share the last cases. REQUIRES: has_next().
   SuiteBatch next(std::size_t clusters, std::uint64_t seed);
+  // Not empty if this run confirms a regression. Its record then gets that, and is identified anew before learn().
+  [[nodiscard]] Regression regression_in(const SuiteBatch& batch, const SuiteRun& run) const;
   void learn(const SuiteBatch& batch, const SuiteRun& whole_run);
 
   // The number of cases that need another run, or are in one.
@@ -62,13 +68,20 @@ class SuitePlanner {
 
  private:
   struct Runs {
-    std::size_t plays = 0, controls = 0;
+    std::size_t plays = 0, controls = 0, rechecks = 0;
+
+    std::size_t& of(const SuiteBatch& batch);
   };
 
   [[nodiscard]] Runs runs_owed(const SuiteCase& one, const Problems& problems) const;
-  [[nodiscard]] bool is_open(std::size_t index) const { return owed_[index].plays + owed_[index].controls > 0; }
+  [[nodiscard]] bool is_open(std::size_t index) const {
+    return owed_[index].plays + owed_[index].controls + owed_[index].rechecks > 0;
+  }
+  [[nodiscard]] bool awaits_recheck(std::size_t index) const {
+    return owed_[index].rechecks > running_[index].rechecks;
+  }
   void review();
-  // Suspected cases come first.
+  // Rechecks come first, and then the suspected cases.
   [[nodiscard]] std::vector<std::size_t> waiting_cases() const;
   [[nodiscard]] std::vector<std::size_t> choose_cases(std::size_t clusters) const;
   void learn_whether_testable(const SuiteRun& run);
@@ -76,10 +89,13 @@ class SuitePlanner {
   // Returns the run without the broken rules that explain no harm, since its cases may still pass.
   SuiteRun learn_violations(const SuiteBatch& batch, SuiteRun run);
   void learn_incident(const SuiteBatch& batch, const SuiteRun& run);
+  // Returns whether the run has a finding that was not expected.
+  bool learn_findings_met(const SuiteBatch& batch, const SuiteRun& run);
   void learn_results(const SuiteBatch& batch, const SuiteRun& run);
 
   SuiteCases& cases_;
   const Use use_;
+  const Baseline baseline_;
   std::vector<Runs> owed_, running_;                    // by case; the first includes the second
   std::set<suite::Basic> unsettled_;                    // Cases that need one of these have to wait.
   std::map<Options, std::vector<Duration>> elections_;  // by settings, sorted

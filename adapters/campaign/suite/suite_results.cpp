@@ -103,6 +103,13 @@ reports::SuiteProblem reported_problem(const FoundProblem& problem, const std::s
                                  .directory = problem.incident->directory,
                                  .sentence = problem.incident->sentence};
   reported.violation = problem.violation;
+  if (one.recheck.is_confirmed() && !reported.is_known) {
+    reported.why_new = fmt::format(
+        "Its cause is known, but is not expected in {}, which failed again in {} of {} runs. If it is the same bug, "
+        "name "
+        "that test in `tests` of a [[known]] table.",
+        one.test, one.recheck.failures, one.recheck.runs);
+  }
   if (problem.test == nullptr && !problem.violation) {
     reported.why_unexplained = why_unexplained(problem);
     return reported;
@@ -143,7 +150,9 @@ reports::SuiteReport suite_results(const SuiteCases& cases, const std::string& c
       for (const std::string& variant : test.variants) {
         std::vector<const SuiteCase*> own;
         for (const SuiteCase& one : cases) {
-          if (one.test == test.name && one.variant == variant) own.push_back(&one);
+          if (one.test != test.name || one.variant != variant) continue;
+          own.push_back(&one);
+          result.seconds += one.seconds;
         }
         if (!own.empty()) result.variants.push_back(result_of_variant(own, problems));
       }

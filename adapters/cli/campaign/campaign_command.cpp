@@ -25,6 +25,7 @@
 #include "preparation.hpp"
 #include "print.hpp"
 #include "run/deployment_options.hpp"
+#include "tested_commit.hpp"
 
 namespace faultline::cli {
 
@@ -113,6 +114,8 @@ class CampaignVerb {
     if (auto ready = configs ? prepare_deployments(configs.value()) : configs.error(); !ready)
       return fail(ready.error(), console_);
     matrix_.tested = digest_of_tested(configs.value());
+    // The result of a simulated campaign has the same bytes everywhere.
+    if (!configs.value().empty()) matrix_.commit = tested_commit(matrix_);
     if (auto ready = prepare_guests(); !ready) return fail(ready.error(), console_);
     history_ = settings_.given("history") ? settings_.text("history") : matrix_.history;
     if (!history_.empty()) pace_ = campaign::pace_of(campaign::read_past_campaigns(history_, matrix_.name, &console_));

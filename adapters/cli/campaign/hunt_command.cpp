@@ -9,13 +9,13 @@
 #include "adapters/campaign/hunt/hunt_engine.hpp"
 #include "adapters/deterministic/kernel.hpp"
 #include "adapters/model/command.hpp"
-#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/toml_text.hpp"
 #include "adapters/runner/episodes/playing.hpp"
 #include "adapters/runner/sampling.hpp"
 #include "check/judge.hpp"
 #include "check/model_option.hpp"
 #include "commands.hpp"
+#include "known_option.hpp"
 #include "options/units.hpp"
 #include "preparation.hpp"
 #include "print.hpp"
@@ -24,6 +24,7 @@
 #include "run/suite_offer.hpp"
 #include "targets/inventory.hpp"
 #include "targets/targets.hpp"
+#include "tested_commit.hpp"
 #include "workloads/data/padding.hpp"
 
 namespace faultline::cli {
@@ -59,19 +60,12 @@ toml::table hunted_target(const Settings& settings) {
   return target;
 }
 
-// The word `etcd` stands for the list that ships with faultline, unless the user has a list of that name.
-Result<std::string> known_tables(const std::string& given) {
-  std::error_code ignored;
-  if (given != "etcd" || (fs::is_regular_file(given, ignored) && ::access("etcd", X_OK) != 0)) return read_file(given);
-  return std::string(R"(known = "etcd")");
-}
-
 // The known findings come first, so that their errors have the lines of the user's file.
 Result<std::string> campaign_file_of(const Settings& settings, const std::string& budget) {
   if (const auto described = described_by(settings); !described) return described.error();
-  const auto known = settings.given("known") ? known_tables(settings.text("known")) : Result<std::string>("");
-  if (!known) return Error::bad_input(known.error().message, "give --known a file with [[known]] tables");
   const std::string name = plain_name(name_of_target(settings));
+  const auto known = known_tables(settings, name);
+  if (!known) return known.error();
   toml::table hunt{{"target", name}};
   toml::array workloads;
   for (const std::string& workload : settings.list("workload")) workloads.push_back(workload);
@@ -118,6 +112,7 @@ Result<campaign::HuntOffer> offer_of(campaign::Matrix& matrix, Console& console)
   if (!config) return config.error();
   const runner::SystemConfig& system = config.value().system;
   matrix.tested = digest_of_tested({config.value()});
+  matrix.commit = tested_commit(matrix);
   campaign::HuntOffer offer{hunted_workloads(matrix, config.value()), delicate_actions_of(config.value())};
   if (system.description) offer.avoided_groups = system.description->untolerated;
   offer.sampled_values = open_parameters(target.options, system);
@@ -222,6 +217,12 @@ int hunt(campaign::Matrix matrix, const std::string& toml, const Settings& setti
                                 .history = settings.given("history") ? settings.text("history") : matrix.history,
                                 .shard = shard.value(),
                                 .going_on = true};
+  matrix.baseline =
+      baseline_of(campaign::campaigns_before(folder.value().header().began, pages.history, matrix.name, nullptr));
+  const auto names_tests = [](const KnownFinding& table) { return !table.tests.empty(); };
+  offer.value().is_night = !pages.history.empty() || std::ranges::any_of(matrix.known, names_tests);
+  const auto own_tests = tests_of_shard(shard.value());
+  std::erase_if(offer.value().suite, [&](const campaign::SuiteCase& one) { return !own_tests.contains(one.test); });
   // What cannot be written now is reported when the pages are written for the last time.
   const auto publish = [&] { (void)write_hunt_pages(matrix, state.value(), pages, console).ok(); };
   const auto end =

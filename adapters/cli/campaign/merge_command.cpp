@@ -16,6 +16,7 @@
 #include "commands.hpp"
 #include "options/units.hpp"
 #include "print.hpp"
+#include "suite/suite_directory.hpp"
 
 namespace faultline::cli {
 
@@ -74,9 +75,7 @@ Result<void> copy_kept(const campaign::Matrix& matrix, const std::vector<campaig
 
 Result<void> write_results(const campaign::Matrix& matrix, const std::vector<campaign::Part>& parts,
                            const std::vector<campaign::Placed>& placed, const fs::path& out) {
-  std::string began = parts.front().results.header.began;
-  for (const campaign::Part& part : parts) began = std::min(began, part.results.header.began);
-  std::string text = campaign::results_header({matrix.hash, "", began}, matrix.name);
+  std::string text = campaign::results_header(merged_header(parts), matrix.name);
   for (const campaign::Placed& one : placed) {
     auto line = line_at(parts[one.part].results, one.entry);
     if (!line) return line.error();
@@ -124,7 +123,7 @@ Result<CampaignReport> merge_shards_of_hunt(campaign::Matrix matrix, const std::
                                             const std::vector<std::string>& folders, campaign::CampaignPages pages,
                                             Console& console) {
   if (auto prepared = prepare_merged(pages.out, matrix, toml); !prepared) return prepared.error();
-  const auto state = merge_hunts(matrix, folders, pages.out);
+  const auto state = merge_hunts(matrix, folders, pages);
   if (!state) return state.error();
   if (!state.value().is_finished) pages.stopped = "A shard is missing, or did not use up its budget.";
   return write_hunt_pages(matrix, state.value(), pages, console);
@@ -133,6 +132,7 @@ Result<CampaignReport> merge_shards_of_hunt(campaign::Matrix matrix, const std::
 }  // namespace
 
 int merge_command(const Settings& settings, Console& console) {
+  if (std::ranges::any_of(settings.arguments(), is_suite_directory)) return merge_suite_directories(settings, console);
   const fs::path out = settings.text("out");
   std::string toml;
   const auto matrix = plan_in(settings.arguments()[0], toml);
@@ -146,9 +146,7 @@ int merge_command(const Settings& settings, Console& console) {
                           ? merge_shards_of_hunt(matrix.value(), toml, settings.arguments(), pages, console)
                           : merge_matrices(matrix.value(), toml, settings.arguments(), pages, console);
   if (!report) return fail(report.error(), console);
-  for (const char* copies : {"runs", "findings"}) {
-    if (auto done = campaign::readdress_reports(out / copies); !done) console.error(done.error().to_string());
-  }
+  if (auto done = campaign::readdress_reports(out); !done) console.error(done.error().to_string());
   print_campaign(report.value(), out, console);
   if (settings.flag("open")) open_in_browser(out / "index.html", console);
   return campaign::final_exit_code(report.value());

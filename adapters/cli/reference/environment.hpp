@@ -44,6 +44,10 @@ inline constexpr ReferenceRow environment_variables[] = {
      "SLURM_ARRAY_TASK_ID, SLURM_ARRAY_TASK_COUNT, SLURM_ARRAY_TASK_MIN, SLURM_ARRAY_TASK_MAX, SLURM_ARRAY_TASK_STEP",
      "The shard of a SLURM array. An array with gaps, or of one later task, is refused without `--shard`"},
     {"CI", "JOB_COMPLETION_INDEX, JOB_COMPLETIONS", "The shard of an indexed Kubernetes Job"},
+    {"CI", "FAULTLINE_COMMIT",
+     "The commit or build of the tested system, for the results of suites, hunts and campaigns. Default: the commit of "
+     "the git checkout that has the description"},
+    {"CI", "GITHUB_SHA, CI_COMMIT_SHA", "That commit, if git cannot tell it"},
     {"CI", "GITHUB_ACTIONS", "Failures are also printed as `::error` lines on stderr, at most ten per process"},
     {"CI", "GITHUB_STEP_SUMMARY", "The summary is appended to this file"},
     {"Set by Faultline",

@@ -43,6 +43,35 @@ OpenVariants open_variants_in(const Value& result) {
   return open;
 }
 
+// Empty if the file has no result of this system.
+std::optional<Value> read_suite_result(const std::filesystem::path& file, const std::string& system) {
+  const auto text = read_file(file);
+  const auto result = text ? parse_json(text.value()) : text.error();
+  if (!result || result.value().get("system") != Value(system) || !result.value().get("tests").is_list())
+    return std::nullopt;
+  return result.value();
+}
+
+// Version 0.4 stored only the states of the tests and their variants.
+campaign::TestMarks marks_in_result(const Value& result) {
+  using namespace stored_fields;
+  using enum campaign::TestMark::Kind;
+  if (result.get("marks").is_map()) return campaign::marks_from_value(result.get("marks"));
+  campaign::TestMarks marks;
+  for (const Value& test : items_in(result.get("tests"))) {
+    campaign::TestMark& mark = marks[as_string(test.get("name"))];
+    for (const campaign::TestMark::Kind kind : {passed, known, failed}) {
+      if (as_string(test.get("state")) == campaign::to_string(kind)) mark.kind = kind;
+    }
+    for (const Value& variant : items_in(test.get("variants"))) {
+      if (variant.get("state") != test.get("state")) continue;
+      if (mark.kind == passed) mark.passed.try_emplace(as_string(variant.get("name")));
+      if (mark.kind >= known) mark.failing.insert(as_string(variant.get("name")));
+    }
+  }
+  return marks;
+}
+
 }  // namespace
 
 Result<campaign::SuiteCases> cases_to_play_again(campaign::SuiteCases cases, const Settings& settings,
@@ -50,9 +79,8 @@ Result<campaign::SuiteCases> cases_to_play_again(campaign::SuiteCases cases, con
   if (settings.given("test"))
     return Error::bad_input("--failed and --test both choose the tests", "remove one of them");
   const std::filesystem::path file = last_result_file(settings, system);
-  const auto text = read_file(file);
-  const auto result = text ? parse_json(text.value()) : text.error();
-  if (!result || result.value().get("system") != Value(system) || !result.value().get("tests").is_list())
+  const auto result = read_suite_result(file, system);
+  if (!result)
     return Error::bad_input("--failed: " + file.parent_path().string() + " has no result of a suite of " + system,
                             "run the suite once without --failed, or name its directory with --out");
   const OpenVariants open = open_variants_in(result.value());
@@ -62,6 +90,31 @@ Result<campaign::SuiteCases> cases_to_play_again(campaign::SuiteCases cases, con
   // One play could pass by luck.
   for (campaign::SuiteCase& one : cases) one.runs_alone = open.harmed.contains(name_of(one));
   return cases;
+}
+
+Result<void> add_baseline(campaign::Matrix& matrix, std::filesystem::path path) {
+  using namespace stored_fields;
+  const std::string& system = matrix.targets[matrix.hunt->target].name;
+  if (std::error_code ignored; std::filesystem::is_directory(path, ignored)) path /= "suite.json";
+  const auto result = read_suite_result(path, system);
+  if (!result)
+    return Error::bad_input("--baseline: " + path.string() + " is no result of a suite of " + system,
+                            "run the suite on the main branch, and name its --out directory");
+  if (!as_string(result->get("shard")).empty())
+    return Error::bad_input("--baseline: " + path.string() + " is only one shard",
+                            "name the result of `faultline merge`");
+  if (result->get("verdict") == Value("broken") || result->get("verdict") == Value("interrupted"))
+    return Error::bad_input("--baseline: the suite of " + path.string() + " did not finish", "run it again");
+  matrix.baseline = {as_string(result->get("utc")), as_string(result->get("commit")), marks_in_result(*result)};
+  for (const Value& finding : items_in(result->get("findings"))) {
+    KnownFinding& table = matrix.known.emplace_back();
+    table.scope.target = system;
+    table.causes = strings_in<std::vector<std::string>>(finding.get("harms"));
+    table.causes.push_back(as_string(finding.get("cause")));
+    table.until = "9999-12-31";
+    table.why = "the baseline has it too";
+  }
+  return {};
 }
 
 }  // namespace faultline::cli

@@ -1,5 +1,7 @@
-// `faultline suite --failed`: chooses the cases by the suite.json of the last run.
+// What `faultline suite` takes from the suite.json of an earlier run, for --failed and --baseline.
 #pragma once
+
+#include <filesystem>
 
 #include "adapters/campaign/suite/suite_cases.hpp"
 #include "options/settings.hpp"
@@ -10,5 +12,9 @@ namespace faultline::cli {
 // Bad input: there is no result.
 Result<campaign::SuiteCases> cases_to_play_again(campaign::SuiteCases cases, const Settings& settings,
                                                  const std::string& system);
+
+// Sets the baseline of the matrix, and makes its findings known: they are not the doing of the change under test.
+// `path` is a suite's directory or its suite.json. Bad input: it is no whole result of this system.
+Result<void> add_baseline(campaign::Matrix& matrix, std::filesystem::path path);
 
 }  // namespace faultline::cli

@@ -9,15 +9,15 @@
 #include "adapters/runner/record/conclude.hpp"
 #include "campaign/hunt_command.hpp"
 #include "campaign/preparation.hpp"
-#include "check/judge.hpp"
+#include "campaign/tested_commit.hpp"
 #include "commands.hpp"
 #include "earlier_result.hpp"
 #include "history/base/phrases.hpp"
 #include "nemesis/fields.hpp"
 #include "problem_accounts.hpp"
-#include "reports/text/escapes.hpp"
 #include "run/configure.hpp"
 #include "run/suite_offer.hpp"
+#include "suite_directory.hpp"
 
 namespace faultline::cli {
 namespace {
@@ -60,24 +60,55 @@ std::string command_of_suite(const Settings& settings, campaign::Options given) 
   const char* const subject = settings.given("system") ? "system" : "target";
   std::string command = called_as() + " suite " + campaign::setting_words(subject, settings.text(subject));
   given.erase(subject);
-  for (const char* name : {"workload", "known"}) {
-    if (settings.given(name)) given[name] = settings.text(name);
-  }
+  if (settings.given("workload")) given["workload"] = settings.text("workload");
   for (const auto& [key, value] : given) command += " " + campaign::setting_words(key, value);
   return command;
 }
 
-Result<fs::path> make_suite_directory(const Settings& settings, const std::string& system) {
-  fs::path out = fs::path("suites") / system / utc_compact();
-  if (settings.given("out")) out = (fs::path(settings.text("out")) / "").parent_path();
-  std::error_code error;
-  if (fs::exists(out / "results.jsonl", error) || fs::exists(out / "history.jsonl", error))
-    return Error::bad_input(out.string() + ": this directory belongs to a run, hunt or campaign",
-                            "name another one with --out");
-  fs::create_directories(out, error);
-  if (!error) return out;
-  return Error::environment(fmt::format("{}: cannot create the directory: {}", out.string(), error.message()),
-                            "choose a writable one with --out");
+// Without paths, which may differ between the machines.
+std::string plan_of_shards(const Settings& settings, const campaign::Options& given) {
+  std::string plan = settings.text("workload") + " " + settings.text("test");
+  for (const auto& [key, value] : given) {
+    if (key != "system" && key != "binary" && key != "upgrade-to") plan += " " + campaign::setting_words(key, value);
+  }
+  return plan;
+}
+
+Result<campaign::PlayedSuite> plan_suite(const Settings& settings, campaign::Matrix& matrix,
+                                         campaign::SuiteCases cases) {
+  const campaign::Subject& target = matrix.targets[matrix.hunt->target];
+  campaign::PlayedSuite planned{.system = target.name,
+                                .commit = tested_commit(matrix),
+                                .utc = utc_text(),
+                                .command = command_of_suite(settings, target.options),
+                                .plan = plan_of_shards(settings, target.options),
+                                .seed = matrix.hunt->seed.value_or(random_seed()),
+                                .are_tests_named = settings.given("test")};
+  if (settings.given("known")) planned.known_option = " " + campaign::setting_words("known", settings.text("known"));
+  if (settings.given("budget") && settings.duration("budget") <= Duration())
+    return Error::bad_input("--budget must be more than 0s", "try --budget 5m");
+  if (settings.given("baseline")) {
+    if (auto added = add_baseline(matrix, settings.text("baseline")); !added) return added.error();
+    planned.baseline = matrix.baseline;
+  }
+  auto chosen =
+      settings.flag("failed") ? cases_to_play_again(std::move(cases), settings, target.name) : std::move(cases);
+  if (!chosen) return chosen.error();
+  planned.cases = std::move(chosen).value();
+
+  // A parallel job of a CI may be meant to play the whole suite, so its environment makes no shard.
+  const auto shard = settings.given("shard") ? shard_in(settings) : campaign::Shard();
+  if (!shard) return shard.error();
+  planned.shard = shard.value();
+  // Every shard plays the basics, since it has to avoid what they show to be broken.
+  const auto is_basic = [](const campaign::SuiteCase& one) { return suite::is_basic(one.test); };
+  const auto own_tests = tests_of_shard(planned.shard);
+  std::erase_if(planned.cases,
+                [&](const campaign::SuiteCase& one) { return !is_basic(one) && !own_tests.contains(one.test); });
+  // With a budget the cases stay in the order of their enumeration, in which each test has its first turn early.
+  std::ranges::stable_partition(planned.cases, is_basic);
+  if (!settings.given("budget")) campaign::order_by_test(planned.cases);
+  return planned;
 }
 
 void announce_tests(reports::SuiteReport report, const std::vector<std::string_view>& names, ProblemAccounts& accounts,
@@ -95,57 +126,44 @@ void announce_tests(reports::SuiteReport report, const std::vector<std::string_v
   }
 }
 
-int report_suite(reports::SuiteReport report, ProblemAccounts& accounts, Console& console) {
-  for (reports::SuiteProblem& problem : report.problems) accounts.complete(problem, report);
-  for (const auto& [name, render] :
-       {std::pair("index.html", &reports::render_suite_html), std::pair("junit.xml", &reports::render_suite_junit),
-        std::pair("suite.json", &reports::render_suite_json)}) {
-    const auto written = write_file(fs::path(report.directory) / name, render(report));
-    if (!written) report.harness_error = runner::in_one_sentence(written.error());
-  }
-  console.summary(reports::block(render_suite_terminal(report, {})));
-  console.result(console.json() ? render_suite_json(report) : render_suite_terminal(report, console.style()));
-  return report.exit_code();
-}
-
-int play_suite(const Settings& settings, campaign::Matrix& matrix, campaign::SuiteCases cases,
+int play_suite(const Settings& settings, campaign::Matrix& matrix, campaign::PlayedSuite played,
                const campaign::Options& options, Console& console) {
-  const campaign::Subject& target = matrix.targets[matrix.hunt->target];
-  const auto out = make_suite_directory(settings, target.name);
+  const std::string name = utc_compact() + (played.shard.whole() ? "" : fmt::format("-{}", played.shard.index + 1));
+  const auto out = make_suite_directory(settings.given("out") ? fs::path(settings.text("out"))
+                                                              : fs::path("suites") / played.system / name);
   if (!out) return fail(out.error(), console);
-  campaign::order_by_test(cases);
 
   const Stopwatch watch;
-  const std::uint64_t seed = matrix.hunt->seed.value_or(random_seed());
-  campaign::FindingTally tally(matrix, utc_text().substr(0, 10), out.value().string());
+  campaign::FindingTally tally(matrix, played.utc.substr(0, 10), out.value().string());
   const auto results = [&] {
-    reports::SuiteReport report = suite_results(cases, command_of_suite(settings, target.options));
-    report.system = target.name;
-    report.findings = tally.findings();
-    report.are_tests_named = settings.given("test");
-    report.directory = out.value().string();
-    report.seed = seed;
-    report.seconds = std::chrono::duration<double>(watch.elapsed()).count();
-    return report;
+    played.findings = tally.findings();
+    played.seconds = std::chrono::duration<double>(watch.elapsed()).count();
+    return played.report(out.value().string());
   };
   ProblemAccounts accounts(console);
-  const campaign::SuiteEngine::Setup setup{.options = options,
-                                           .out = out.value(),
-                                           .seed = seed,
-                                           .parallel = settings.given("parallel") ? settings.number("parallel") : 0,
-                                           .on_settled = [&](const std::vector<std::string_view>& tests) {
-                                             announce_tests(results(), tests, accounts, console);
-                                           }};
-  campaign::SuiteEngine engine(matrix, cases, tally, setup, console);
+  const campaign::SuiteEngine::Setup setup{
+      .options = options,
+      .out = out.value(),
+      .seed = played.seed,
+      .parallel = settings.given("parallel") ? settings.number("parallel") : 0,
+      .budget = settings.given("budget") ? settings.duration("budget") : Duration::max(),
+      .shard = played.shard,
+      .on_settled = [&](const std::vector<std::string_view>& tests) {
+        announce_tests(results(), tests, accounts, console);
+      }};
+  campaign::SuiteEngine engine(matrix, played.cases, tally, setup, console);
   const campaign::PoolEnd end = engine.run();
   console.phase("report");
+  played.messages = engine.messages();
+  played.is_interrupted = end.interrupted;
+  played.has_run_out_of_time = engine.has_run_out_of_time();
+  if (end.failure) played.harness_error = runner::in_one_sentence(*end.failure);
   reports::SuiteReport report = results();
-  if (const auto& messages = engine.messages()) report.notes = notes_on_messages(cases, *messages);
-  report.is_interrupted = end.interrupted;
-  if (end.failure) report.harness_error = runner::in_one_sentence(*end.failure);
-  const int code = report_suite(std::move(report), accounts, console);
-  if (settings.flag("open")) open_in_browser(setup.out / "index.html", console);
-  return code;
+  if (settings.given("shard")) {
+    const auto written = write_file(out.value() / shard_file, campaign::to_json(played));
+    if (!written) report.harness_error = runner::in_one_sentence(written.error());
+  }
+  return report_suite(std::move(report), accounts, settings, console);
 }
 
 }  // namespace
@@ -161,18 +179,14 @@ int suite_command(const Settings& settings, Console& console) {
   const auto subject = plan ? subject_of(plan.value().matrix, console) : plan.error();
   if (!subject) return fail(subject.error(), console);
   campaign::Matrix& matrix = plan.value().matrix;
-  campaign::SuiteCases cases = enumerate_cases(variants.value(), subject.value().offer);
-  if (settings.flag("failed")) {
-    auto left = cases_to_play_again(std::move(cases), settings, matrix.targets[matrix.hunt->target].name);
-    if (!left) return fail(left.error(), console);
-    cases = std::move(left).value();
-  }
+  auto planned = plan_suite(settings, matrix, enumerate_cases(variants.value(), subject.value().offer));
+  if (!planned) return fail(planned.error(), console);
   if (settings.flag("list")) {
-    list_tests(cases, console);
+    list_tests(planned.value().cases, console);
     return 0;
   }
   warn_of_expired_failures(matrix, console);
-  return play_suite(settings, matrix, std::move(cases), subject.value().options, console);
+  return play_suite(settings, matrix, std::move(planned).value(), subject.value().options, console);
 }
 
 }  // namespace faultline::cli

@@ -1,5 +1,6 @@
 """`faultline suite`, and what becomes of its failures. With --reads local, a deposed leader of raftd serves stale reads."""
 import json
+import re
 import shutil
 import signal
 import subprocess
@@ -36,6 +37,33 @@ class Suite(AsAUser):
         self.assertEqual({test['name']: test['variants'] for test in listed}, {'old-leader': ['plain'], 'lease': ['plain']})
         self.expect('faultline suite --failed --out suites/raft/20260101T000000Z --list --target raft', 0, 'figure-8')
 
+    def test_known_findings_come_from_the_campaign_of_the_same_system(self) -> None:
+        shutil.copytree(ROOT / 'tests/adapters/systems/journal', self.folder / 'store')
+        self.write('ci/night.toml', 'hunt.target = "kv"\ntargets.kv.system = "../store"\n')
+        self.sh('faultline suite --system store/system.toml --known ci/night.toml --list')
+        self.edit('ci/night.toml', '../store', 'another')
+        self.expect('faultline suite --system store --known ci/night.toml --list', 64, 'none of its targets is this system')
+        self.expect('faultline suite --baseline ci', 64, 'run the suite on the main branch')
+
+    def test_a_budget_says_what_it_left_out_and_the_result_names_the_commit(self) -> None:
+        shutil.copytree(ROOT / 'tests/adapters/systems/journal', self.folder / 'store')
+        commit = self.sh('git init -q; git add store; git -c user.name=u -c user.email=u@localhost commit -qm Begin; git rev-parse HEAD')
+        self.expect('faultline suite --system store --budget 1us --out out', 2, 'The budget left out .* all of .*old-leader')
+        self.assertEqual(json.loads(self.read('out/suite.json'))['commit'], commit[:12])
+
+    def test_slow_merged_shards_show_a_regression_with_a_known_cause(self) -> None:
+        self.write('night.toml', 'hunt.target = "raft"\n[[known]]\ntarget = "raft"\nclass = "stale-read"\nuntil = 2999-01-01\nwhy = "w"\n')
+        suite = 'faultline suite --target raft --workload register --test current-reads:cut-follower --known night.toml'
+        self.sh(f'{suite} --reads index --out main')
+        for shard in (1, 2):
+            self.sh(f'{suite} --reads local --baseline main --shard {shard}/2 --out {shard}', 1)
+        self.expect('faultline merge 1 2', 1, 'Its cause is known.* New: 1 test fails: current-reads')
+        self.sh('rm -r 1 2')
+        problem = json.loads(self.read('merged/suite.json'))['problems'][0]
+        link = re.search('href="([^"]*)">← All results', self.read(f'{problem["run"]}/report.html'))
+        self.assertTrue(link and (self.folder / problem['run'] / link[1]).samefile(self.folder / 'merged/index.html'))
+        self.sh(problem['repro'], 1)
+
     def test_slow_a_failure_is_explained_at_once_and_outlasts_an_interrupt(self) -> None:
         suite = self.start('faultline suite --target raft --reads local --out out', stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
         self.assertTrue(any('--test current-reads:' in line for line in suite.stderr))
@@ -68,7 +96,7 @@ class Suite(AsAUser):
 
     def test_slow_correct_reads_pass_and_leave_no_runs(self) -> None:
         self.expect(STALE.replace('local', 'index'), 0, '1 passed')
-        self.assertEqual(sorted(path.name for path in self.folder.glob('out/*')), ['index.html', 'junit.xml', 'suite.json'])
+        self.assertEqual(sorted(path.name for path in self.folder.glob('out/*')), ['index.html', 'junit.xml', 'suite.json', 'summary.md'])
 
     def test_slow_an_interrupted_suite_is_reported_as_such(self) -> None:
         suite = self.start('faultline suite --target raft --out out --quiet', stdout=subprocess.DEVNULL)

@@ -8,6 +8,7 @@
 #include <functional>
 
 #include "adapters/campaign/suite/enumeration.hpp"
+#include "adapters/campaign/suite/stored_cases.hpp"
 #include "adapters/campaign/suite/suite_results.hpp"
 #include "history/raft/raft_rules.hpp"
 

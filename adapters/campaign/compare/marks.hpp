@@ -1,0 +1,45 @@
+// The mark of each test of the Raft suite, as a later night or a pull request compares with it. Pure.
+#pragma once
+
+#include <faultline/campaign_report.hpp>
+#include <faultline/value.hpp>
+
+#include <set>
+
+namespace faultline::campaign {
+
+struct TestMark {
+  enum class Kind : std::uint8_t {
+    untested,
+    passed,
+    harmed,       // It met a finding, which is not shown to be the doing of its rule.
+    unconfirmed,  // It met a known finding that was not expected in it, and the repeats have not confirmed that.
+    known,
+    failed,
+    regressed,  // The repeats have confirmed it.
+  };
+  Kind kind = Kind::untested;
+  // The variants that have passed, each with the settings with which it was planned and has no result.
+  std::map<std::string, std::set<std::string>> passed = {};
+  std::set<std::string> failing = {};  // the variants that have met a finding
+};
+std::string_view to_string(TestMark::Kind kind);
+
+using TestMarks = std::map<std::string, TestMark>;  // by test
+
+Value marks_to_value(const TestMarks& marks);
+TestMarks marks_from_value(const Value& value);
+
+struct Baseline {
+  std::string utc = {}, commit = {};
+  TestMarks marks = {};
+  std::set<std::string> accepted_findings = {};  // their ids
+
+  [[nodiscard]] bool has_passed(const std::string& test, const std::string& variant, const std::string& settings) const;
+  // Adds a later night. A test keeps its mark if that night has not played it, and a regression stays one until the
+  // test passes again.
+  void add_night(const TestMarks& night);
+  [[nodiscard]] Comparison compare(const TestMarks& now) const;
+};
+
+}  // namespace faultline::campaign

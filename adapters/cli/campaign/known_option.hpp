@@ -1,0 +1,11 @@
+// --known of `hunt` and `suite`: a file of [[known]] tables, a whole campaign file, or the word `etcd`.
+#pragma once
+
+#include "options/settings.hpp"
+
+namespace faultline::cli {
+
+// Returns the tables as TOML, for a campaign whose only target has this name. Empty without the option.
+Result<std::string> known_tables(const Settings& settings, const std::string& target);
+
+}  // namespace faultline::cli

@@ -1,0 +1,211 @@
+// The suite against a baseline, with [[known]] tables and in shards, on a system whose failing tests are given.
+#include <gtest/gtest.h>
+
+#include <faultline/rng.hpp>
+#include <functional>
+
+#include "adapters/campaign/compare/rechecks.hpp"
+#include "adapters/campaign/hunt/run_facts.hpp"
+#include "adapters/campaign/ledger/earlier.hpp"
+#include "adapters/campaign/suite/enumeration.hpp"
+#include "adapters/campaign/suite/played_suite.hpp"
+
+namespace faultline::campaign {
+namespace {
+
+using namespace std::chrono_literals;
+using Names = std::vector<std::string>;
+using Fails = std::function<bool(const ComposedEpisode&)>;
+
+Fails failing_in(const std::set<std::string>& tests) {
+  return [=](const ComposedEpisode& episode) {
+    return tests.contains(episode.test) && !episode.variant.ends_with("+control");
+  };
+}
+
+std::string known_digests(const std::string& more = {}) {
+  return "[[known]]\ntarget = 'raft'\ncause = 'digests'\nuntil = 2999-01-01\nwhy = 'w'\n" + more + "\n";
+}
+
+Matrix hunt_with(const std::string& tables) { return read_matrix("x.toml", "hunt.target = 'raft'\n" + tables).value(); }
+
+Record record_in(Matrix& matrix, std::vector<Finding> findings) {
+  Record record;
+  record.run = std::to_string(matrix.runs.size());
+  record.outcome = findings.empty() ? Outcome::valid : Outcome::invalid;
+  record.findings = std::move(findings);
+  record.planned = {1, suite_stage, {{"workload", "register"}}};
+  record.measured.directory = "runs/" + record.run;
+  record.measured.seconds = 100;
+  add_planned_run(matrix, record);
+  return record;
+}
+
+SuiteRun run_of(const SuiteBatch& batch, const Fails& fails, Matrix& matrix) {
+  SuiteRun run;
+  std::vector<Finding> findings;
+  for (const ComposedEpisode& episode : batch.schedule.episodes) {
+    const Instant began(5s * static_cast<int>(run.episodes.size()));
+    run.episodes.push_back({.episode = episode, .began = began});
+    run.episodes.back().test_result = {composed::TestResult::Reach::reached};
+    run.episodes.back().test_steps = {{began, "n1 leads."}};
+    run.episodes.back().test_phases = {{began, composed::TestPhase::decisive}};
+    if (fails(episode)) {
+      findings = {
+          {.detector = "diverged", .sentence = "", .signature = "digests", .time = began + 1s, .cause = "digests"}};
+      break;
+    }
+    run.episodes.back().ended = began + 3s;
+  }
+  run.record = record_in(matrix, findings);
+  run.directory = run.record.measured.directory;
+  return run;
+}
+
+// Three clusters run side by side.
+PlayedSuite play_against(const Baseline& baseline, const std::string& tables, const Fails& fails,
+                         const Shard& shard = {}) {
+  Matrix matrix = hunt_with(tables);
+  FindingTally tally(matrix, "2027-01-01", ".");
+  PlayedSuite played{.system = "raft",
+                     .shard = shard,
+                     .baseline = baseline,
+                     .cases = enumerate_cases(choose_variants({}).value(), {})};
+  const auto own = tests_of_shard(shard);
+  std::erase_if(played.cases, [&](const SuiteCase& one) { return !own.contains(one.test); });
+  SuitePlanner planner(played.cases, SuitePlanner::Use::suite, baseline);
+  std::vector<SuiteBatch> batches;
+  for (std::size_t ended = 0; ended < 2000; ++ended) {
+    while (batches.size() < ended + 3 && planner.has_next()) batches.push_back(planner.next(3, batches.size()));
+    if (ended == batches.size()) break;
+    SuiteRun run = run_of(batches[ended], fails, matrix);
+    run.sightings = tally.identify(run.record);
+    run.record.regression = learn_suite_run(planner, batches[ended], run, tally);
+    tally.add(record_from(to_line(run.record, true)).value());
+  }
+  EXPECT_EQ(planner.cases_left(), 0U);
+  played.findings = tally.findings();
+  return played;
+}
+
+// Each night is stored and read again.
+struct Nights {
+  std::vector<PastCampaign> history;
+  reports::SuiteReport report;
+
+  int play(const std::string& tables, const Fails& fails) {
+    report = play_against(baseline_of(history), tables, fails).report(".");
+    PastCampaign night;
+    night.marks = marks_from_value(report.marks);
+    history.push_back(past_from(to_json(night)).value());
+    return report.exit_code();
+  }
+  [[nodiscard]] Comparison changes() const { return report.comparison.value_or(Comparison()); }
+};
+
+TEST(Comparison, ASecondBugWithAKnownCauseFailsEveryNightUntilItsTestIsNamed) {
+  Nights nights;
+  EXPECT_EQ(nights.play("", failing_in({"late-snapshot"})), 1);
+  EXPECT_NE(render_suite_markdown(nights.report).find(R"(tests = ["late-snapshot"])"), std::string::npos);
+  EXPECT_EQ(nights.play(known_digests(), failing_in({"late-snapshot"})), 0);
+  EXPECT_EQ(nights.play(known_digests(), failing_in({"late-snapshot", "figure-8"})), 1);
+  EXPECT_EQ(nights.changes().newly_failing, Names{"figure-8"});
+  EXPECT_EQ(nights.report.problems.at(0).id, "figure-8");
+  EXPECT_EQ(nights.play(known_digests(), failing_in({"figure-8"})), 1);
+  EXPECT_EQ(nights.changes().fixed, Names{"late-snapshot"});
+  EXPECT_EQ(nights.changes().still_failing, Names{"figure-8"});
+  EXPECT_EQ(nights.play(known_digests() + known_digests("tests = 'figure-8'"), failing_in({"figure-8"})), 0);
+}
+
+TEST(Comparison, ATableThatNamesItsTestsNeedsNoBaseline) {
+  const std::string table = known_digests("tests = ['late-snapshot']");
+  EXPECT_EQ(Nights().play(table, failing_in({"late-snapshot"})), 0);
+  EXPECT_EQ(Nights().play(table, failing_in({"late-snapshot", "figure-8"})), 1);
+  EXPECT_FALSE(read_matrix("x.toml", "hunt.target = 'raft'\n" + known_digests("tests = ['figure-9']")).ok());
+}
+
+TEST(Comparison, ARegressionCountsAlsoIfItsControlFails) {
+  Nights nights;
+  nights.play("", failing_in({}));
+  EXPECT_EQ(nights.play(known_digests(), [](const ComposedEpisode& episode) { return episode.test == "figure-8"; }), 1);
+  EXPECT_EQ(nights.changes().newly_failing, Names{"figure-8"});
+}
+
+TEST(Comparison, AKnownBugThatStrikesAnyTestNowAndThenIsNotNew) {
+  Nights nights;
+  Rng rng(1);
+  for (int night = 0; night < 4; ++night) {
+    EXPECT_EQ(nights.play(known_digests(), [&rng](const ComposedEpisode&) { return rng.chance(0.03); }), 0);
+    EXPECT_FALSE(nights.report.findings.empty());
+  }
+}
+
+TEST(Comparison, ANightChangesOnlyTheMarksOfWhatItHasPlayed) {
+  using enum TestMark::Kind;
+  Baseline baseline;
+  baseline.add_night({{"a", {passed, {{"x", {"batch=1"}}}}}, {"b", {failed, {}, {"y"}}}});
+  const TestMarks short_night{{"a", {}}, {"b", {passed, {{"x", {}}}}}};
+  EXPECT_EQ(baseline.compare(short_night).fixed, Names());
+  EXPECT_EQ(baseline.compare(short_night).no_longer_tested, Names{"a"});
+  baseline.add_night(short_night);
+  EXPECT_TRUE(baseline.has_passed("a", "x", "batch=2"));
+  EXPECT_FALSE(baseline.has_passed("a", "x", "batch=1"));
+  EXPECT_FALSE(baseline.has_passed("a", "y", ""));
+  EXPECT_FALSE(baseline.has_passed("b", "x", ""));
+}
+
+TEST(Comparison, ATableForAHarmDoesNotAcceptARuleThatTheBaselineKept) {
+  Matrix matrix = hunt_with(known_digests());
+  const Record record =
+      record_in(matrix, {{.detector = "broken-rule", .sentence = "", .cause = "rule"},
+                         {.detector = "diverged", .sentence = "", .cause = "rule", .own_cause = "digests"}});
+  const FindingTally tally(matrix, "2027-01-01", ".");
+  EXPECT_TRUE(tally.is_known(record));
+  matrix.baseline.marks["figure-8"] = {};
+  EXPECT_FALSE(tally.is_known(record));
+}
+
+TEST(Comparison, EachClassOfACauseBreaksItsProperty) {
+  Matrix matrix = hunt_with("");
+  FindingTally tally(matrix, "2027-01-01", ".");
+  tally.add(record_in(matrix, {{.detector = "stale-read", .sentence = "", .cause = "digests"},
+                               {.detector = "diverged", .sentence = "", .signature = "digests", .cause = "digests"}}));
+  CampaignReport report;
+  report.findings = tally.findings();
+  report.properties = {{.id = "replicas", .claim = "one", .count = 3},
+                       {.id = "replicas", .claim = "another", .count = 3}};
+  EXPECT_EQ(std::ranges::count(campaign_properties(report), Property::State::held, &Property::state), 0);
+}
+
+TEST(SuiteShards, EachTestBelongsToOneShard) {
+  for (const std::size_t count : {1U, 2U, 5U}) {
+    std::multiset<std::string_view> all;
+    for (std::size_t index = 0; index < count; ++index) all.merge(tests_of_shard({index, count, ""}));
+    for (const suite::Test* test : suite::tests_in_order()) EXPECT_EQ(all.count(test->name), 1U) << test->name;
+  }
+}
+
+TEST(SuiteShards, TheMergedResultIsThatOfTheWholeSuite) {
+  const Fails fails = failing_in({"stale-tail", "figure-8", "late-append", "late-snapshot"});
+  std::vector<PlayedSuite> shards;
+  for (const std::size_t index : {2U, 0U, 1U})
+    shards.push_back(played_suite_from(to_json(play_against({}, "", fails, {index, 3, ""}))).value());
+  const reports::SuiteReport merged = merge_suites(shards).value().report("."),
+                             whole = play_against({}, "", fails).report(".");
+  EXPECT_TRUE(
+      std::ranges::equal(merged.tests, whole.tests, {}, &reports::SuiteTest::state, &reports::SuiteTest::state));
+  EXPECT_EQ(merged.problems_text(), whole.problems_text());
+  EXPECT_EQ(render_suite_junit(merged).find(R"(name="figure-8" time="0.0")"), std::string::npos);
+  EXPECT_FALSE(merge_suites({shards[0], shards[0]}).ok());
+  shards[1].commit = "another";
+  EXPECT_FALSE(merge_suites(shards).ok());
+}
+
+TEST(SuiteShards, AMissingShardIsNoPass) {
+  const PlayedSuite shard = play_against({}, "", failing_in({}), {0, 2, ""});
+  EXPECT_EQ(shard.report(".").exit_code(), 0);
+  EXPECT_EQ(merge_suites({shard}).value().report(".").exit_code(), 2);
+}
+
+}  // namespace
+}  // namespace faultline::campaign
