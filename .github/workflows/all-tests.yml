@@ -25,6 +25,7 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: .ci/catalogue
+      - run: tests/kubernetes/install
       - run: ./tests/run --all
         env:
           CI: "true"

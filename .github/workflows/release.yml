@@ -9,19 +9,7 @@ permissions:
   contents: read
 jobs:
   default-tier:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 120
-    container:
-      image: debian:12
-      # --init reaps the daemons that the tests kill; /dev shows new loop devices.
-      options: --privileged --init --volume /dev:/dev
-    steps:
-      - name: Install git, so that the checkout has the history that the linter compares with
-        run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates
-      - uses: actions/checkout@v6
-        with:
-          fetch-depth: 0
-      - run: .ci/run
+    uses: ./.github/workflows/tests.yml
   archive:
     needs: default-tier
     runs-on: ubuntu-24.04

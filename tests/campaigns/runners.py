@@ -11,9 +11,15 @@ import shutil
 import subprocess
 import threading
 
+import yaml
+
 
 class Origin(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
+        if 'JOB-TOKEN' in self.headers:
+            if not self.path.startswith('/api/') or self.headers['JOB-TOKEN'] != 'secret':
+                return self.send_error(400)
+            self.path = self.path.removeprefix('/api')
         if self.path.startswith('/dist/'):
             return self.wfile.write(b'HTTP/1.0 200 OK\r\n\r\n' + (self.server.folder / self.path[1:]).read_bytes())
         body = self.rfile.read(int(self.headers.get('Content-Length', 0)))
@@ -32,7 +38,10 @@ class Origin(http.server.BaseHTTPRequestHandler):
 
 
 def copy_tree(source, target):
-    if source.exists():
+    if source.is_file():
+        target.parent.mkdir(exist_ok=True)
+        shutil.copy(source, target)
+    elif source.exists():
         shutil.copytree(source, target, symlinks=True, dirs_exist_ok=True)
 
 
@@ -57,7 +66,8 @@ class Runner:
         self.server = http.server.ThreadingHTTPServer(('127.0.0.1', 0), Origin)
         self.server.folder = bench.folder
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
-        self.archive = f'http://127.0.0.1:{self.server.server_port}/dist/faultline-linux-amd64.tar.gz'
+        self.url = f'http://127.0.0.1:{self.server.server_port}'
+        self.archive = f'{self.url}/dist/faultline-linux-amd64.tar.gz'
 
     def break_release(self, keep_checksum):
         """Its faultline exits with 3 from now on."""
@@ -82,20 +92,34 @@ class Runner:
 
 
 class GitHub(Runner):
-    def play(self, workflow, job, values):
+    def steps_of(self, job, filled):
+        """Each step with its inputs, and the steps of the local action in its place."""
+        for step in job['steps']:
+            if step.get('uses') != './.github/actions/faultline':
+                yield step, {}
+                continue
+            action = yaml.safe_load(self.bench.template('action.yml').read_text())
+            assert step['with'].keys() <= action['inputs'].keys()
+            inputs = {f'inputs.{name}': filled(step['with'].get(name, one.get('default'))) for name, one in action['inputs'].items()}
+            yield from ((inner, inputs) for inner in action['runs']['steps'])
+
+    def play(self, workflow, job, values, ref='refs/heads/main'):
         """The exit code of the job, and its summary."""
         cwd, variables = self.machine()
         summary, artefacts = cwd.parent / 'summary.md', self.bench.folder / 'artefacts'
         paths = cwd.parent / 'paths'
         summary.touch()
         paths.touch()
-        values = {**values, 'runner.temp': cwd.parent}
+        variables.update(GITHUB_REF=ref, GITHUB_SERVER_URL=self.url)
+        values = {'runner.temp': cwd.parent, 'github.token': 'secret', 'github.event.repository.default_branch': 'main',
+                  **{f'env.{name}': text for name, text in workflow.get('env', {}).items()}, **values}
 
         def filled(text):
             return re.sub(r'\$\{\{ (.*?) \}\}', lambda match: str(values[match[1]]), str(text))
 
         code = 0
-        for step in job['steps']:
+        for step, inputs in self.steps_of(job, filled):
+            values.update(inputs)
             action, options = step.get('uses', '').partition('@')[0], {key: filled(text) for key, text in step.get('with', {}).items()}
             own = {key: filled(text) for part in (workflow, job, step) for key, text in part.get('env', {}).items()}
             if code != 0 and step.get('if') != 'always()':
@@ -121,14 +145,18 @@ class GitHub(Runner):
 
 class GitLab(Runner):
     def play(self, pipeline, name, own=None):
-        job = {**pipeline[pipeline[name]['extends']], **pipeline[name]}
+        job = dict(pipeline[name])
+        while 'extends' in job:
+            job = pipeline[job.pop('extends')] | job
         cwd, variables = self.machine()
+        variables.update(CI_API_V4_URL=f'{self.url}/api', CI_JOB_TOKEN='secret')
         self.check_out(cwd, variables, 'read')
-        for store in [*job.get('needs', []), *(['cache'] if 'cache' in job else [])]:
-            copy_tree(self.bench.folder / store, cwd)
+        copy_tree(self.bench.folder / 'cache', cwd)
         code = self.bench.shell('\n'.join(job['before_script'] + job['script']), cwd,
                                 {**variables, **pipeline['variables'], **job.get('variables', {}), **(own or {})})
         for store, rule in ((name, job['artifacts']), ('cache', job.get('cache', {}))):
+            if rule.get('policy') == 'pull':
+                continue
             for path in rule.get('paths', []) if code == 0 or rule.get('when') == 'always' else []:
                 copy_tree(cwd / path, self.bench.folder / store / path)
         return code

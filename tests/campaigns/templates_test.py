@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Executes each template under adapters/cli/ci with a small campaign and compares what it made with the campaign run in one piece.
 
-usage: templates_test.py FAULTLINE SOURCE github|action|gitlab|slurm|slurm_account|kubernetes|release
+usage: templates_test.py FAULTLINE SOURCE CASE
 
 GitHub and GitLab: see runners.py.
 SLURM: a cluster of one node is started. Kubernetes: every field is checked against those of batch/v1,
@@ -56,76 +56,95 @@ def yaml_documents(path):
     return list(yaml.safe_load_all(path.read_text(encoding='utf-8').replace('TONIGHT', '2027-01-01')))
 
 
-def move_to_next_night(shards):
-    for results in shards:
-        results.write_text(re.sub(r'"began":"\d{4}', '"began":"2099', results.read_text(), count=1))
+def github_workflow(bench):
+    runner, workflow = runners.GitHub(bench), yaml_documents(bench.template('github-actions.yml'))[0]
+    workflow['env']['PACKAGE'] = runner.archive
+    return runner, workflow
 
 
 def github(bench):
-    runner, workflow = runners.GitHub(bench), yaml_documents(bench.template('github-actions.yml'))[0]
-    workflow['env']['PACKAGE'] = runner.archive
-    shard, morning = workflow['jobs']['shard'], workflow['jobs']['morning']
-    numbers = shard['strategy']['matrix']['shard']
-    assert (morning['needs'], morning['if']) == ('shard', 'always()')
-
-    def play_shard(number):
-        return runner.play(workflow, shard, {'matrix.shard': number, 'strategy.job-total': len(numbers)})[0]
-
-    assert not any(map(play_shard, numbers)) and runner.ran_as_root('faultline campaign')
+    runner, workflow = github_workflow(bench)
     whole = bench.whole()
     for night in (1, 2):
-        code, summary = runner.play(workflow, morning, {})
-        assert code == 1 and summary.startswith('## ') and ('new' in summary) == (night == 1), (code, summary)
+        code, summary = runner.play(workflow, workflow['jobs']['night'], {})
+        assert code == 1 and len(re.findall('^## ', summary, flags=re.M)) == 1, (code, summary)
+        assert ('new' in summary, '**New:** nothing' in summary) == (night == 1, night == 2), summary
         assert (bench.folder / 'artefacts/night/campaign.json').read_bytes() == whole
-        assert len(runner.nights()) == night
-        move_to_next_night(bench.folder.glob('artefacts/shard-*/results.jsonl'))
-    shutil.rmtree(bench.folder / 'artefacts')
-    numbers = [1]
-    assert (play_shard(1), runner.play(workflow, morning, {})[0]) == (0, 1)
+        assert len(runner.nights()) == night and runner.ran_as_root('faultline campaign')
+    assert os.listdir(bench.folder / 'artefacts') == ['night']
+    minutes = {name: int(job['steps'][-1]['with']['budget'].removesuffix('m')) + 3 for name, job in workflow['jobs'].items()}
+    assert 31 * minutes['night'] + 120 * minutes['suite'] <= 2000
     runner.break_release(keep_checksum=False)
-    assert play_shard(1) != 0
+    assert runner.play(workflow, workflow['jobs']['night'], {})[0] == 3
 
 
 def action(bench):
-    runner, composite = runners.GitHub(bench), yaml_documents(bench.template('action.yml'))[0]
-    inputs = {f'inputs.{name}': given.get('default') for name, given in composite['inputs'].items()}
-    inputs.update({'inputs.package': runner.archive, 'inputs.campaign': 'faults/nightly.toml'})
-    job = {'steps': [{'uses': 'actions/checkout@v6'}, *composite['runs']['steps']]}
-    code, summary = runner.play({'permissions': {'contents': 'write'}}, job, inputs)
-    assert code == 1 and len(re.findall('^## ', summary, flags=re.M)) == 1 and len(runner.nights()) == 1, (code, summary)
-    assert (bench.folder / 'artefacts/night/index.html').exists() and runner.ran_as_root('faultline campaign')
-    # A push that is refused does not change the verdict.
+    runner = runners.GitHub(bench)
     (bench.folder / 'green.toml').write_text('name = "green"\nmatrix = { target = "sim", nemesis = "none", time-limit = "2s", seeds = "1..1" }')
-    inputs['inputs.campaign'] = bench.folder / 'green.toml'
-    code, _ = runner.play({'permissions': {'contents': 'read'}}, job, {**inputs, 'inputs.package': 'tools/faultline.deb'})
-    assert code == 0 and len(runner.nights()) == 1
+
+    def play(package, permission='read'):
+        step = {'uses': './.github/actions/faultline', 'with': {'package': package, 'campaign': bench.folder / 'green.toml'}}
+        return runner.play({'permissions': {'contents': permission}}, {'steps': [{'uses': 'actions/checkout@v6'}, step]}, {})[0]
+
+    # The asset of a private repository comes only through `gh`.
+    (bench.folder / 'stubs/gh').write_text(f'#!/bin/sh\n[ "$GH_TOKEN $3 $5" = "secret v1 team/kv" ] && cat "{bench.folder}/dist/$7"\n')
+    (bench.folder / 'stubs/gh').chmod(0o755)
+    assert play(f'{runner.url}/team/kv/releases/download/v1/faultline-linux-amd64.tar.gz', 'write') == 0
+    # A push that is refused does not change the verdict.
+    assert play('tools/faultline.deb') == 0 and len(runner.nights()) == 1
     # An archive with the wrong checksum is not unpacked.
     runner.break_release(keep_checksum=True)
     unpacked = list(bench.folder.glob('machine-*/faultline/bin'))
-    assert runner.play({'permissions': {'contents': 'read'}}, job, inputs)[0] == 3
+    assert play(runner.archive) == 3
     assert list(bench.folder.glob('machine-*/faultline/bin')) == unpacked
 
 
 def gitlab(bench):
     runner, pipeline = runners.GitLab(bench), yaml_documents(bench.template('gitlab-ci.yml'))[0]
     # The user's own file; GitLab ranks its variables below those of a job.
-    pipeline['variables'] = {'PACKAGE': runner.archive, 'BUILD': f'touch {bench.folder}/own-build'}
-    total = pipeline['campaign']['parallel']
-
-    def play_shard(index):
-        return runner.play(pipeline, 'campaign', {'CI_NODE_INDEX': str(index), 'CI_NODE_TOTAL': str(total)})
-
-    assert not any(map(play_shard, range(1, total + 1))) and (bench.folder / 'own-build').exists()
-    whole, kept = bench.whole(), bench.folder / 'morning'
-    for night in (1, 2):
-        assert runner.play(pipeline, 'morning') == 1
-        assert (kept / 'night/campaign.json').read_bytes() == whole and (kept / pipeline['morning']['artifacts']['reports']['junit']).exists()
+    pipeline['variables'] = {'BUILD': f'touch {bench.folder}/own-build'}
+    whole, kept = bench.whole(), bench.folder / 'campaign'
+    # The job's token goes to the package registry, and to no other address.
+    for night, package in enumerate([runner.archive, runner.archive.replace('/dist/', '/api/dist/')], 1):
+        assert runner.play(pipeline, 'campaign', {'PACKAGE': package}) == 1 and (bench.folder / 'own-build').exists()
+        assert (kept / 'night/campaign.json').read_bytes() == whole and (kept / pipeline['campaign']['artifacts']['reports']['junit']).exists()
         assert len(list(bench.folder.glob('cache/nights/*'))) == night and ('new' in (kept / 'night/summary.md').read_text()) == (night == 1)
-        move_to_next_night(bench.folder.glob('campaign/shards/*/results.jsonl'))
-    shutil.rmtree(bench.folder / 'campaign')
-    assert (runner.play(pipeline, 'campaign'), runner.play(pipeline, 'morning')) == (0, 1)
     runner.break_release(keep_checksum=False)
-    assert play_shard(1) != 0
+    assert runner.play(pipeline, 'campaign', {'PACKAGE': runner.archive}) == 3
+
+
+def pull_requests(bench):
+    """A pull request fails for a test that passes on the main branch, though the night's file accepts its cause."""
+    kv = bench.folder / 'kv'
+    shutil.copytree(bench.source / 'tests/subjects/handraft', kv)
+    assert bench.shell('go build -o server .', kv) == 0
+    (kv / 'nightly.toml').write_text('hunt.target = "kv"\ntargets.kv.system = "system.toml"\n[[known]]\ntarget = "kv"\n'
+                                     'class = ["stale-read", "lost-write", "lost-element"]\nuntil = 2999-01-01\nwhy = "another bug"\n')
+    runner, workflow = github_workflow(bench)
+    workflow['env'].update(SYSTEM=str(kv), CAMPAIGN=f'{kv}/nightly.toml')
+    pipeline = {**yaml_documents(bench.template('gitlab-ci.yml'))[0], 'variables': workflow['env']}
+    for mistake, is_main, expected in [('none', True, 0), ('local-reads', False, 1), ('local-reads', False, 1), ('none', False, 0)]:
+        options = f'--test current-reads:cut-follower --workload register --set mistake={mistake}'
+        workflow['jobs']['suite']['steps'][-1]['with']['options'] = options
+        code, summary = runner.play(workflow, workflow['jobs']['suite'], {}, 'refs/heads/main' if is_main else 'refs/pull/1/merge')
+        assert code == expected and ('**New:** 1 test fails' in summary) == (expected == 1), (code, summary)
+        own = {'SUITE_OPTIONS': options, 'CI_MERGE_REQUEST_IID': '' if is_main else '1'}
+        assert runners.GitLab.play(runner, pipeline, 'suite-baseline' if is_main else 'suite', own) == expected
+
+
+def trim(bench):
+    night = bench.folder / 'a night'
+    names = ['runs/1/nodes/n1/a log', 'findings/f/nodes/n1/log', 'runs/1/history.jsonl', 'findings/f/report.html', 'index.html']
+    for name in names:
+        (night / name).parent.mkdir(parents=True, exist_ok=True)
+        (night / name).write_bytes(bytes(950_000))
+    command = f'{bench.template("faultline-nights")} trim "{night}"'
+    assert bench.shell(f'{command} 1', bench.folder) == 64  # It is no result yet.
+    (night / 'campaign.json').touch()
+    for megabytes in (5, 4, 3, 2, 1):
+        assert bench.shell(f'{command} {megabytes}', bench.folder) == 0
+        assert [name for name in names if (night / name).exists()] == names[-megabytes:]
+    assert (night / 'left-out.txt').read_text().splitlines() == names[:-1]
 
 
 def slurm(bench):
@@ -189,7 +208,7 @@ def release(bench):
         sha256sum --check faultline-linux-$arch.tar.gz.sha256
         tar -tf faultline-linux-$arch.tar.gz faultline/bin/{faultline,raftd,faultline-agent,faultline-nights}; done''', bench.folder / 'published') == 0
     # Earlier versions of these actions run on Node.js 20, which GitHub has retired.
-    oldest = {'checkout': 5, 'upload-artifact': 6, 'download-artifact': 7}
+    oldest = {'cache': 5, 'checkout': 5, 'upload-artifact': 6, 'download-artifact': 7}
     for file in [*bench.source.glob('.github/workflows/*.yml'), *bench.template('').glob('*.yml')]:
         for name, version in re.findall(r'uses: actions/(\S+)@v(\d+)', file.read_text()):
             assert int(version) >= oldest[name], (file, name)
@@ -274,7 +293,7 @@ def kubernetes(bench):
 def main():
     bench = Bench(sys.argv[1], sys.argv[2])
     {'github': github, 'action': action, 'gitlab': gitlab, 'slurm': slurm, 'slurm_account': slurm_account, 'kubernetes': kubernetes,
-     'release': release}[sys.argv[3]](bench)
+     'release': release, 'pull_requests': pull_requests, 'trim': trim}[sys.argv[3]](bench)
     shutil.rmtree(bench.folder)
     print('ok')
 

@@ -1,54 +1,77 @@
-# A nightly campaign of your system on GitLab CI: four machines, one result. Include it from .gitlab-ci.yml, give the pipeline a
-# schedule, and set these under `variables` there:
+# The Raft suite for each merge request, and a campaign every night. Include this file from .gitlab-ci.yml, give the
+# pipeline a schedule, and set these under `variables` there:
 #
-#   PACKAGE    where you host the static archive and its .sha256: https://example.com/releases/faultline-linux-amd64.tar.gz
-#   BUILD      the command that builds your system; default: make
-#   CAMPAIGN   default: faults/nightly.toml
+#   PACKAGE        the URL of the static archive, with its .sha256 beside it. In a private project, use its package registry:
+#                  $CI_API_V4_URL/projects/$CI_PROJECT_ID/packages/generic/faultline/VERSION/faultline-linux-amd64.tar.gz
+#   BUILD          the command that builds your system; default: make
+#   SYSTEM         the description of your Raft; without it there is only the campaign
+#   CAMPAIGN       default: faults/nightly.toml. The suite takes its known findings from it
+#   SUITE_OPTIONS  further options of `faultline suite`
+#   SUITE_BUDGET, NIGHT_BUDGET   default: 5m and 25m
 #
 # The jobs set no variables themselves, since those would take precedence over yours.
 #
-# A shard fails if it could not test; the job `morning` merges the shards, and fails if something was found. The cache keeps
-# earlier results, so the runners have to share it.
+# With 3 minutes for each job's setup, 31 nights and 120 suites take 1,828 minutes a month. The cache keeps earlier
+# results, so the runners have to share it.
 .faultline:
   stage: test
   image: debian:12
-  rules:
-    - if: $CI_PIPELINE_SOURCE == "schedule" || $CI_PIPELINE_SOURCE == "web"
-      when: always
   before_script:
     - apt-get update
     - apt-get install -y curl ca-certificates iproute2 nftables elfutils
-    - unpacked=$(mktemp -d)
-    - curl -fsSL -o "$unpacked/faultline.tar.gz" "${PACKAGE:?set it to the URL of the static archive}"
-    - echo "$(curl -fsSL "$PACKAGE.sha256" | cut -c -64)  $unpacked/faultline.tar.gz" | sha256sum --check
+    - unpacked=$(mktemp -d) token= code=0
+    - case ${PACKAGE:?set it to the URL of the static archive} in "$CI_API_V4_URL"/*) token=$CI_JOB_TOKEN ;; esac
+    - fetch() { curl -fsSL ${token:+--header "JOB-TOKEN:$token"} "$1"; }
+    - fetch "$PACKAGE" >"$unpacked/faultline.tar.gz"
+    - echo "$(fetch "$PACKAGE.sha256" | cut -c -64)  $unpacked/faultline.tar.gz" | sha256sum --check
     - tar -xzf "$unpacked/faultline.tar.gz" -C "$unpacked"
-    - export PATH="$unpacked/faultline/bin:$PATH"
+    - export PATH="$unpacked/faultline/bin:$PATH" CAMPAIGN="${CAMPAIGN:-faults/nightly.toml}"
+    - sh -ec "${BUILD:-apt-get install -y build-essential && make}"
+
+.faultline-suite:
+  extends: .faultline
+  timeout: 20 minutes
+  interruptible: true
+  script:
+    - set -- --system "$SYSTEM" --known "$CAMPAIGN" --budget "${SUITE_BUDGET:-5m}" $SUITE_OPTIONS
+    # The default branch gets no baseline, so it keeps failing until a bug is fixed or accepted.
+    - if [ -n "$CI_MERGE_REQUEST_IID" ] && [ -e suite-baseline.json ]; then set -- "$@" --baseline suite-baseline.json; fi
+    - faultline suite "$@" --out faultline-suite || code=$?
+    - if [ $code -le 1 ]; then cp faultline-suite/suite.json suite-baseline.json; fi
+    - faultline-nights trim faultline-suite 20 || true
+    - exit $code
+  artifacts:
+    when: always
+    expire_in: 3 days
+    paths: [faultline-suite]
+    reports:
+      junit: faultline-suite/junit.xml
+
+suite:
+  extends: .faultline-suite
+  rules:
+    - if: $SYSTEM && $CI_PIPELINE_SOURCE == "merge_request_event"
+  cache: {key: suite-baseline, paths: [suite-baseline.json], unprotect: true, policy: pull}
+
+suite-baseline:
+  extends: .faultline-suite
+  rules:
+    - if: $SYSTEM && $CI_PIPELINE_SOURCE == "push" && $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
+  cache: {key: suite-baseline, paths: [suite-baseline.json], unprotect: true, when: always}
 
 campaign:
   extends: .faultline
-  parallel: 4 # remove it for one machine
-  timeout: 70 minutes
+  timeout: 45 minutes
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "schedule" || $CI_PIPELINE_SOURCE == "web"
+  cache: {key: nights, paths: [nights], when: always}
   script:
-    - sh -ec "${BUILD:-apt-get install -y build-essential && make}"
-    - code=0
-    - faultline campaign "${CAMPAIGN:-faults/nightly.toml}" --shard "${CI_NODE_INDEX:-1}/${CI_NODE_TOTAL:-1}" --out "shards/${CI_NODE_INDEX:-1}" || code=$?
-    - test $code -le 2
-    - test -s "shards/${CI_NODE_INDEX:-1}/campaign.json"
+    - faultline campaign "$CAMPAIGN" --budget "${NIGHT_BUDGET:-25m}" --history nights --out night || code=$?
+    - faultline-nights trim night 90 || true # GitLab refuses more than 100 MB by default
+    - exit $code
   artifacts:
     when: always
-    paths: [shards]
-
-morning:
-  extends: .faultline
-  needs: [campaign]
-  cache:
-    key: nights
-    paths: [nights]
-    when: always
-  script:
-    - faultline merge shards/* --out night --history nights
-  artifacts:
-    when: always
+    expire_in: 7 days
     paths: [night]
     reports:
       junit: night/junit.xml

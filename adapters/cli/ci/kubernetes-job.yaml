@@ -32,7 +32,7 @@ spec:
           args:
             - |
               code=0
-              faultline campaign /night/campaign.toml --out "/night/$NIGHT/$JOB_COMPLETION_INDEX" || code=$?
+              faultline campaign /night/campaign.toml --out "/night/$NIGHT/$JOB_COMPLETION_INDEX" --history /night/nights || code=$?
               # A pod fails if it could not test; what it finds fails the merge.
               [ $code -le 2 ] && [ -s "/night/$NIGHT/$JOB_COMPLETION_INDEX/campaign.json" ]
           env:

@@ -34,6 +34,6 @@ if mkdir "$NIGHT/merge-$SLURM_ARRAY_JOB_ID" 2>/dev/null; then
     { rmdir "$NIGHT/merge-$SLURM_ARRAY_JOB_ID" && echo "the merge job was refused; the next task tries again" >&2 && exit 3; }
 fi
 code=0
-"$FAULTLINE" campaign "$CAMPAIGN" --shard "${shard%:*}/$(wc -l <"$NIGHT/tasks")" --out "$NIGHT/shards/$task" || code=$?
+"$FAULTLINE" campaign "$CAMPAIGN" --shard "${shard%:*}/$(wc -l <"$NIGHT/tasks")" --out "$NIGHT/shards/$task" --history "$HISTORY" || code=$?
 # A task fails if it could not test; what it finds fails the merge.
 [ $code -le 2 ] && [ -s "$NIGHT/shards/$task/campaign.json" ]
