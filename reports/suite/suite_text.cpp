@@ -251,7 +251,8 @@ std::string render_suite_json(const SuiteReport& report) {
   for (const CampaignFinding& finding : report.findings) {
     found.push_back(Value::map({{"id", finding.id},
                                 {"class", finding.anomaly},
-                                {"cause", finding.cause},{"harms", harms_value(finding)},
+                                {"cause", finding.cause},
+                                {"harms", harms_value(finding)},
                                 {"known", finding.state == FindingState::known},
                                 {"tests", Value::list({finding.tests.begin(), finding.tests.end()})},
                                 {"repro", finding.repro}}));

@@ -6,7 +6,7 @@
 
 #include <fstream>
 
-#include "adapters/campaign/compare/rechecks.hpp"
+#include "adapters/campaign/suite/compare/rechecks.hpp"
 #include "adapters/campaign/suite/suite_results.hpp"
 #include "adapters/platform/read_file.hpp"
 

@@ -2,7 +2,7 @@
 
 #include <faultline/formats.hpp>
 
-#include "adapters/campaign/compare/rechecks.hpp"
+#include "adapters/campaign/suite/compare/rechecks.hpp"
 #include "adapters/campaign/suite/stored_cases.hpp"
 #include "adapters/campaign/suite/suite_results.hpp"
 #include "adapters/platform/spelling.hpp"

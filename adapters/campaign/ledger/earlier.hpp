@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "adapters/campaign/compare/marks.hpp"
+#include "adapters/campaign/ledger/marks/marks.hpp"
 
 namespace faultline::campaign {
 

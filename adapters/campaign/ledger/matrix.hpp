@@ -21,7 +21,7 @@
 #include <utility>
 #include <vector>
 
-#include "adapters/campaign/compare/marks.hpp"
+#include "adapters/campaign/ledger/marks/marks.hpp"
 
 namespace faultline::campaign {
 

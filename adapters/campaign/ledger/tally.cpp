@@ -110,7 +110,8 @@ std::vector<Finding> harms_under(const Finding& rule, const Record& record) {
 void add_symptoms(std::vector<Finding>& symptoms, const Finding& finding, const Record& record) {
   for (const Finding& other : record.findings) {
     const auto is_alike = [&other](const Finding& listed) {
-      return property_of(listed) == property_of(other) && listed.is_of_nodes() == other.is_of_nodes() && listed.own_cause == other.own_cause;
+      return property_of(listed) == property_of(other) && listed.is_of_nodes() == other.is_of_nodes() &&
+             listed.own_cause == other.own_cause;
     };
     if (finding_name(other) == finding_name(finding) && std::ranges::none_of(symptoms, is_alike))
       symptoms.push_back(other);

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "adapters/campaign/compare/rechecks.hpp"
+#include "adapters/campaign/suite/compare/rechecks.hpp"
 #include "nemesis/fields.hpp"
 #include "stored_cases.hpp"
 
@@ -19,7 +19,8 @@ namespace {
 Value suite_finding_value(const CampaignFinding& finding) {
   return Value::map({{"id", finding.id},
                      {"class", finding.anomaly},
-                     {"cause", finding.cause},{"harms", reports::harms_value(finding)},
+                     {"cause", finding.cause},
+                     {"harms", reports::harms_value(finding)},
                      {"known", finding.state == FindingState::known},
                      {"why", finding.why},
                      {"page", finding.page},
@@ -77,10 +78,10 @@ void add_shard_to(PlayedSuite& whole, const PlayedSuite& shard) {
   for (const CampaignFinding& finding : shard.findings) {
     const auto is_same = [&](const CampaignFinding& one) { return one.id == finding.id && one.state == finding.state; };
     if (const auto same = std::ranges::find_if(whole.findings, is_same); same != whole.findings.end()) {
-std::ranges::copy(finding.symptoms, std::back_inserter(same->symptoms));
-} else {
-whole.findings.push_back(finding);
-}
+      std::ranges::copy(finding.symptoms, std::back_inserter(same->symptoms));
+    } else {
+      whole.findings.push_back(finding);
+    }
   }
   if (shard.messages) (whole.messages ? *whole.messages : whole.messages.emplace()).add(*shard.messages);
   whole.utc = std::min(whole.utc, shard.utc);

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <set>
 
-#include "adapters/campaign/compare/rechecks.hpp"
+#include "adapters/campaign/suite/compare/rechecks.hpp"
 #include "blame.hpp"
 #include "history/raft/raft_rules.hpp"
 

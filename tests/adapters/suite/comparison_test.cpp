@@ -4,9 +4,9 @@
 #include <faultline/rng.hpp>
 #include <functional>
 
-#include "adapters/campaign/compare/rechecks.hpp"
 #include "adapters/campaign/hunt/run_facts.hpp"
 #include "adapters/campaign/ledger/earlier.hpp"
+#include "adapters/campaign/suite/compare/rechecks.hpp"
 #include "adapters/campaign/suite/enumeration.hpp"
 #include "adapters/campaign/suite/played_suite.hpp"
 

@@ -5,9 +5,9 @@
 // finding of its last run is not accepted. A known bug that strikes now and then does not get that far.
 #pragma once
 
+#include "adapters/campaign/ledger/marks/marks.hpp"
 #include "adapters/campaign/ledger/tally.hpp"
 #include "adapters/campaign/suite/suite_cases.hpp"
-#include "marks.hpp"
 #include "reports/suite/suite_report.hpp"
 
 namespace faultline::campaign {
