@@ -51,7 +51,7 @@ class Guide(AsAUser):
         self.assertIn(code, (ROOT / 'adapters/examples/etcd-raft/storage.go').read_text())
 
     def test_the_failure_in_the_readme_is_one_that_the_guide_shows(self) -> None:
-        [shown] = re.findall(r'^```text\n(.*?)^```', (ROOT / 'README.md').read_text(), re.S | re.M)
+        [shown] = re.findall(r'^!\[.*\]\(docs/(.*)\)', (ROOT / 'README.md').read_text(), re.M)
         self.assertIn(shown, ''.join(page.read_text() for page in CHAPTERS))
 
     def test_other_numbers_pass_and_other_words_do_not(self) -> None:

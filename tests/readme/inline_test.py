@@ -36,8 +36,8 @@ def lines_that_are_run():
     lines = [line for page in [*PAGES, ROOT / 'tests/readme/inline.md'] for line in commands(page.read_text())]
     lines += re.findall(r'^\{\{(.*)\}\}$', (ROOT / 'tests/bench/page.md').read_text(), re.M)
     # systems.catalogue.real_* run these.
-    for page in ('known-behaviour.md', 'bugs-found.md'):
-        lines += [line for line in inline_commands(ROOT / 'docs' / page, ROOT, set()) if line.startswith('faultline run --target')]
+    for page in ('docs/known-behaviour.md', 'docs/bugs-found.md'):
+        lines += [line for line in inline_commands(ROOT / page, ROOT, set()) if line.startswith('faultline run --target')]
     return lines + [line for listed in RUN_BY.values() for line in listed] + TESTS + NOT_OURS
 
 
