@@ -172,6 +172,21 @@ class ObjectCheck {
   std::string doubt_;
 };
 
+// The count that a final read should have returned. Every amount is added as unsigned, which cannot overflow.
+std::string expected_count_text(const Updates& updates, OperationIndex read) {
+  auto sum = static_cast<std::uint64_t>(updates.initial.is_null() ? 0 : updates.initial.as_integer());
+  bool has_indeterminate = false;
+  for (const Updates::Object& object : updates.objects) {
+    if (std::ranges::count(object.final_reads, read, &Updates::FinalRead::operation) == 0) continue;
+    for (const Updates::Update& update : object.updates) {
+      if (update.is_ok) sum += static_cast<std::uint64_t>(update.value.as_integer());
+      has_indeterminate |= !update.is_ok;
+    }
+  }
+  return fmt::format(" The count should be {}{}.", static_cast<std::int64_t>(sum),
+                     has_indeterminate ? ", plus any of the indeterminate additions" : "");
+}
+
 std::string convergence_opening(const Updates& updates, const Refutation& wrong) {
   const std::string element = clip(wrong.key.to_string(), 40);
   if (updates.kind == Updates::counter) {
@@ -218,6 +233,8 @@ Anomaly explain_convergence(const Updates& updates, const Refutation& refutation
                                     client_text(history, history.invoked(o)), deed_text(history, o));
   }
   anomaly.sentence += '.';
+  if (updates.kind == Updates::counter && refutation.anomaly == "lost-write")
+    anomaly.sentence += expected_count_text(updates, anomaly.culprit);
   return anomaly;
 }
 
