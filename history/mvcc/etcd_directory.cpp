@@ -46,9 +46,14 @@ std::vector<std::filesystem::path> report_files(const std::string& path, std::st
   return files;
 }
 
-Result<std::vector<Value>> objects_in(const std::string& path, std::string_view name, bool (*is_expected)(const Value&),
-                                      const ReadOptions& options) {
-  std::vector<Value> objects;
+struct ReportEntry {
+  Value object;
+  std::string source;  // its file and line
+};
+
+Result<std::vector<ReportEntry>> objects_in(const std::string& path, std::string_view name,
+                                            bool (*is_expected)(const Value&), const ReadOptions& options) {
+  std::vector<ReportEntry> objects;
   for (const std::filesystem::path& file : report_files(path, name)) {
     auto source = ByteSource::open(file.string());
     auto text = source ? DecodedSource::open(std::move(source).value()) : source.error();
@@ -65,7 +70,8 @@ Result<std::vector<Value>> objects_in(const std::string& path, std::string_view 
       if (!is_expected(std::get<Value>(parsed)))
         return items.error(
             {0, fmt::format("expected an entry of etcd's {}", name), "name the directory of one test's report"});
-      objects.push_back(std::get<Value>(std::move(parsed)));
+      objects.push_back({std::get<Value>(std::move(parsed)),
+                         fmt::format("{}/{}:{}", file.parent_path().filename().string(), name, item.value().line)});
     }
   }
   return objects;
@@ -73,10 +79,10 @@ Result<std::vector<Value>> objects_in(const std::string& path, std::string_view 
 
 class ReportConverter {
  public:
-  explicit ReportConverter(const std::vector<Value>& operations) {
+  explicit ReportConverter(const std::vector<ReportEntry>& operations) {
     // A test records all its clients, on a store that is empty at revision 1. A report that starts later is a part.
     bool is_whole = false;
-    for (const Value& operation : operations) {
+    for (const auto& [operation, source] : operations) {
       const std::int64_t revision = go_number(operation.get("Output").get("Revision"));
       is_whole |= revision == 1 || revision == 2;
       next_process_ = std::max(next_process_, go_number(operation.get("ClientId")) + 1);
@@ -94,7 +100,8 @@ class ReportConverter {
     add(next_process_++, "begin", scope, 0, EventType::ok, scope, 0);
   }
 
-  void add_operation(const Value& operation) {
+  void add_operation(const Value& operation, const std::string& source) {
+    extra_ = Value::map({{source_in_report, source}});
     const Value &input = operation.get("Input"), &output = operation.get("Output");
     const std::string type = go_text(input.get("Type"));
     if (type == "range" && input.get("Range").get("KeysOnly") == Value(true)) return;
@@ -113,7 +120,8 @@ class ReportConverter {
   }
 
   // Each response is a poll that began when the one before ended.
-  void add_watch(const Value& watch) {
+  void add_watch(const Value& watch, const std::string& source) {
+    extra_ = Value::map({{source_in_report, source}});
     const Value& request = watch.get("Request");
     const std::int64_t id = next_process_++;
     Entries create{{"watch", id},
@@ -161,10 +169,15 @@ class ReportConverter {
   // A request without a reply stays open.
   void add(Process process, const std::string& f, Value asked, std::int64_t call, EventType end, Value result,
            std::int64_t returned) {
-    events_.push_back({.process = process, .f = f, .value = std::move(asked), .time = Instant(Duration(call))});
-    if (end == EventType::info) return;
     events_.push_back(
-        {.type = end, .process = process, .f = f, .value = std::move(result), .time = Instant(Duration(returned))});
+        {.process = process, .f = f, .value = std::move(asked), .time = Instant(Duration(call)), .extra = extra_});
+    if (end == EventType::info) return;
+    events_.push_back({.type = end,
+                       .process = process,
+                       .f = f,
+                       .value = std::move(result),
+                       .time = Instant(Duration(returned)),
+                       .extra = extra_});
   }
 
   static Value refusal_or(const Value& asked, const Value& output) {
@@ -272,6 +285,7 @@ class ReportConverter {
 
   std::map<std::pair<Value, Value>, Value> leases_;  // by key and value
   std::vector<Event> events_;
+  Value extra_;  // for the events of the entry that is being added
   Process next_process_ = 0;
 };
 
@@ -290,8 +304,8 @@ Result<ReadResult> read_etcd_directory(const std::string& path, const ReadOption
       objects_in(path, "watch.json", [](const Value& object) { return object.get("Request").is_map(); }, options);
   if (!watches) return watches.error();
   ReportConverter converter(operations.value());
-  for (const Value& operation : operations.value()) converter.add_operation(operation);
-  for (const Value& watch : watches.value()) converter.add_watch(watch);
+  for (const auto& [operation, source] : operations.value()) converter.add_operation(operation, source);
+  for (const auto& [watch, source] : watches.value()) converter.add_watch(watch, source);
   auto history = std::move(converter).finish();
   if (!history)
     return Error::bad_input(fmt::format("{}: error: {}", path, history.error().message), history.error().remedy);

@@ -5,6 +5,7 @@
 
 #include "bytes/ascii.hpp"
 #include "mapping/layout.hpp"
+#include "mvcc/etcd_directory.hpp"
 #include "words.hpp"
 
 namespace faultline {
@@ -67,7 +68,8 @@ bool is_usual_extra(std::string_view name) {
                                                    "continues",
                                                    "client-number",
                                                    "seek-to-beginning?"};
-  return name == mapped::assumed_outcome || std::find(usual.begin(), usual.end(), name) != usual.end();
+  return name == mapped::assumed_outcome || name == source_in_report ||
+         std::find(usual.begin(), usual.end(), name) != usual.end();
 }
 
 }  // namespace faultline

@@ -103,7 +103,7 @@ class Reports(AsAUser):
         self.expect('faultline check report --certificate proof.json', 0, '3 requests, 1 watches.*model mvcc')
         self.sh('faultline verify report proof.json')
         self.report(2, 4)
-        self.expect('faultline check report', 1, 'watch-missed-event')
+        self.expect('faultline check report', 1, r'watch-missed-event.*\(client-2/watch\.json:1\)')
         self.write('report/client-2/watch.json', '{"Request": {}}\n{"Answers": 1}')
         self.expect('faultline check report', 64, r'client-2/watch\.json:2')
 
