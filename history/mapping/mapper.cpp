@@ -23,6 +23,23 @@ std::string extra_name(const std::string& path) {
   return is_field_name(path) || path == "error" ? "file:" + path : path;
 }
 
+// EDN that was converted to JSON may keep the colons of its keywords, as in [":w", 1, 5].
+Value without_step_colons(const Value& transaction) {
+  const auto has_colon = [](const Value& step) {
+    return step.is_list() && !step.as_list().empty() && step.as_list()[0].is_string() &&
+           is_listed(" :r :read :w :write :append ", step.as_list()[0].as_text());
+  };
+  if (!transaction.is_list() || std::ranges::none_of(transaction.as_list(), has_colon)) return transaction;
+  std::vector<Value> steps(transaction.as_list().begin(), transaction.as_list().end());
+  for (Value& step : steps) {
+    if (!has_colon(step)) continue;
+    std::vector<Value> parts(step.as_list().begin(), step.as_list().end());
+    parts[0] = std::string(parts[0].as_text().substr(1));
+    step = Value::list(std::move(parts));
+  }
+  return Value::list(std::move(steps));
+}
+
 }  // namespace
 
 void Mapper::begin(Members members) {
@@ -185,6 +202,10 @@ std::variant<Content, Complaint> Mapper::content(LineKind kind) {
   content.has_result = result.has_value();
   content.value = value.value_or(Value());
   content.result = result.value_or(Value());
+  if (f_ == "txn" || f_.empty()) {
+    content.value = without_step_colons(content.value);
+    content.result = without_step_colons(content.result);
+  }
   // A pair is already [from to], unless the user has said where the expected value is.
   const bool is_whole = content.value.is_pair() && !mapping_.tells(Role::expected);
   const bool is_repeated = kind != LineKind::completion || (expected != nullptr && !expected->is_null());

@@ -30,6 +30,12 @@ bool Mapper::is_flagged(Role role) {
     if (entry->path.empty()) continue;
     const Value* found = row_.find(entry->path);
     if (!matches(entry->word, found == nullptr ? Value() : *found)) continue;
+    // As in a status, * is meant for the errors and not for a word that says there was none.
+    const bool takes_all_errors =
+        entry->word == "*" && (role == Role::fail || role == Role::info || role == Role::mismatch);
+    if (takes_all_errors && found != nullptr &&
+        (says_no_error(*found) || (is_word(*found) && usual_outcome(*found) == Role::ok)))
+      continue;
     entry->is_used = true;
     return true;
   }
