@@ -67,7 +67,7 @@ Result<Detected> read_into(Recorder& recorder, ByteSource source, const ReadOpti
   if (input.was_utf16()) recorder.remark("utf-16", "the file is in UTF-16, and is read as such");
   const bool clean = !may_need_cleaning(input.window());
   const std::string cleaned_head = clean ? std::string() : cleaned(input.window(), Quoting::lines);
-  const std::string_view head = clean ? input.window() : std::string_view(cleaned_head);
+  const std::string_view head = after_json_comments(clean ? input.window() : std::string_view(cleaned_head));
   Detected detected{options.format, "as asked"};
   if (options.format == Format::auto_) {
     auto recognised = detect_format(head, input.name(), recorder.mapping());

@@ -10,6 +10,10 @@ void remark_colours(Recorder& recorder, std::uint64_t count) {
   if (count > 0) recorder.remark("colours", "terminal colour codes are ignored", count);
 }
 
+void remark_comments(Recorder& recorder, std::uint64_t count) {
+  if (count > 0) recorder.remark("comments", "comments that begin with # are ignored", count);
+}
+
 std::string_view LineReader::window() {
   input_.consume(std::exchange(to_consume_, 0));
   return input_.window();

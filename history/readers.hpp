@@ -25,6 +25,8 @@ Result<void> write_records_to(Recorder& recorder, Records& records, std::optiona
 
 // Counts escape sequences of terminals that were taken away.
 void remark_colours(Recorder& recorder, std::uint64_t count);
+// Counts the comments between JSON objects.
+void remark_comments(Recorder& recorder, std::uint64_t count);
 
 // Lines, one at a time. A line longer than max_event_bytes is an error.
 struct InputLine {

@@ -96,6 +96,14 @@ bool has_json_items(std::string_view head) {
   return false;
 }
 
+std::string_view after_json_comments(std::string_view head) {
+  std::string_view rest = ascii::after_separators(head);
+  if (!rest.starts_with('#')) return head;
+  while (rest.starts_with('#')) rest = ascii::after_separators(rest.substr(std::min(rest.find('\n'), rest.size())));
+  const std::string_view object = rest.starts_with('[') ? ascii::after_separators(rest.substr(1)) : rest;
+  return object.starts_with('{') && ascii::after_separators(object.substr(1)).starts_with('"') ? rest : head;
+}
+
 void JsonItems::consume(std::size_t bytes) {
   const std::string_view taken = input_.window().substr(0, bytes);
   line_ += static_cast<std::uint64_t>(std::count(taken.begin(), taken.end(), '\n'));
@@ -105,11 +113,16 @@ void JsonItems::consume(std::size_t bytes) {
 }
 
 Result<bool> JsonItems::skip_blanks() {
-  for (;;) {
+  for (bool in_comment = false;;) {
     const std::string_view window = input_.window();
-    const std::size_t start = window.find_first_not_of(ascii::separators);
+    const std::size_t start = in_comment ? window.find('\n') : window.find_first_not_of(ascii::separators);
     consume(std::min(start, window.size()));
-    if (start != std::string_view::npos) return true;
+    if (start != std::string_view::npos) {
+      if (!in_comment && input_.window().front() != '#') return true;
+      in_comment = !in_comment;
+      if (in_comment) ++comments_;
+      continue;
+    }
     auto more = input_.more();
     if (!more) return more.error();
     if (!more.value() && input_.at_end()) return false;

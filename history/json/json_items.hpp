@@ -18,6 +18,9 @@ std::optional<std::size_t> wrapped_list(std::string_view head);
 // Is `head` the start of a file whose objects are not just one to a line?
 bool has_json_items(std::string_view head);
 
+// The text after the lines at its start that begin with #, if JSON objects follow them; otherwise all of it.
+std::string_view after_json_comments(std::string_view head);
+
 class JsonItems {
  public:
   // REQUIRES: has_json_items() of the window, or an object to a line.
@@ -32,6 +35,8 @@ class JsonItems {
   [[nodiscard]] Error error(Complaint complaint) const;
   // Members of the object around a list, or something after it.
   [[nodiscard]] bool ignored() const { return ignored_; }
+  // The lines between objects that begin with #.
+  [[nodiscard]] std::uint64_t comments() const { return comments_; }
 
  private:
   Result<bool> skip_blanks();  // false: the file has ended
@@ -48,6 +53,7 @@ class JsonItems {
   bool wrapped_ = false;
   bool ignored_ = false;
   std::uint64_t list_line_ = 0;
+  std::uint64_t comments_ = 0;
 };
 
 }  // namespace faultline

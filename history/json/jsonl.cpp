@@ -55,6 +55,7 @@ Result<void> read_json_events(ChunkReader& input, Recorder& recorder) {
     if (const Complaint* complaint = std::get_if<Complaint>(&parsed)) return items.error(*complaint);
     if (const auto complaint = recorder.add(std::move(std::get<RawEvent>(parsed)))) return items.error(*complaint);
   }
+  remark_comments(recorder, items.comments());
   if (items.ignored()) recorder.remark("beside-the-list", "fields beside the list of events are ignored");
   return {};
 }
@@ -79,6 +80,10 @@ Result<void> read_jsonl(ChunkReader& input, Recorder& recorder) {
     const InputLine line = next.value();
     if (line.number == 0) return {};
     if (ascii::is_blank(line.text)) continue;
+    if (ascii::without_blanks(line.text).starts_with('#')) {
+      remark_comments(recorder, 1);
+      continue;
+    }
     auto parsed = json.event(line.text, static_cast<std::uint32_t>(line.number));
     if (std::holds_alternative<Complaint>(parsed) && may_need_cleaning(line.text)) {
       const CleanedLine cleaned(line.text);

@@ -71,6 +71,7 @@ Result<void> read_json_records(ChunkReader& input, Recorder& recorder) {
     guess.extend(object.as_map());
     if (const auto complaint = records.add(mapper, object.as_map(), item.line)) return items.error(*complaint);
   }
+  remark_comments(recorder, items.comments());
   if (items.ignored()) recorder.remark("beside-the-list", "fields beside the list of operations are ignored");
   return write_records_to(recorder, records, guess.unit(), input.name());
 }
