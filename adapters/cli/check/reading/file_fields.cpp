@@ -7,66 +7,86 @@
 
 namespace faultline::cli {
 
-Fields fields_in(const std::string& path, const Value& value) {
-  constexpr std::size_t most_members = 40;  // A larger map is data.
-  if (value.is_null()) return {};
-  if (!value.is_map() || value.as_map().size() > most_members) return {{path, value}};
-  Fields fields;
-  for (const auto& [name, member] : value.as_map()) {
-    if (mapped::is_word(name)) fields.merge(fields_in(path + "." + mapped::word_of(name), member));
+Value FieldColumn::at(OperationIndex operation) const {
+  const auto found = std::ranges::lower_bound(cells, operation, {}, &FieldCell::operation);
+  return found != cells.end() && found->operation == operation ? found->value : Value();
+}
+
+FileFields::FileFields(const History& history, const mapped::Layout& layout)
+    : history_(history),
+      layout_(layout),
+      has_standard_types_(!has_records() && !layout.mapping.tells(mapped::Role::ok) &&
+                          !layout.mapping.tells(mapped::Role::invoke)) {
+  using enum FieldCell::Origin;
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    const EventIndex invoked = history.invoked(o), completed = history.completed(o);
+    add_extras(invoked, has_records() ? reply : request);
+    if (history.packed(invoked).empty() && history.value(invoked).is_map())
+      add(path_of(mapped::Role::value, function_of(history, o)), {o, request, history.value(invoked)});
+    if (completed == none) continue;
+    add_extras(completed, reply);
+    if (history.packed(completed).empty()) add_result(o);
   }
-  return fields;
 }
 
-Value field_at(const Fields& fields, const std::string& path) {
-  const auto found = fields.find(path);
-  return found == fields.end() ? Value() : found->second;
+void FileFields::add(const std::string& path, FieldCell cell) {
+  // A file that exceeds these limits has data in the names of its fields.
+  constexpr std::size_t most_members = 40, most_columns = 200;
+  for (const mapped::Entry& entry : layout_.mapping.entries) {
+    if (entry.role != mapped::Role::ignore || entry.path != path) continue;
+    if (entry.operation.empty() || entry.operation == function_of(history_, cell.operation)) return;
+  }
+  if (cell.value.is_map() && cell.value.as_map().size() <= most_members) {
+    for (const auto& [name, member] : cell.value.as_map()) {
+      if (mapped::is_word(name)) add(path + "." + mapped::word_of(name), {cell.operation, cell.origin, member});
+    }
+  } else if (!path.empty() && (columns_.size() < most_columns || columns_.contains(path))) {
+    FieldColumn& column = columns_[path];
+    if (!column.is_answered && cell.origin != FieldCell::Origin::request)
+      column.is_answered = cell.value.is_null() || column.at(cell.operation) != cell.value;
+    column.cells.push_back(std::move(cell));
+  }
 }
 
-Fields FileFields::of_event(EventIndex event) const {
-  Fields fields;
-  if (event == none || !history_.extra(event).is_map()) return fields;
+void FileFields::add_extras(EventIndex event, FieldCell::Origin origin) {
+  // Models and reports read these without an entry. The mapper adds "file:" where an entry has overruled that.
+  constexpr std::string_view understood =
+      " error node process version revision mod_revision ttl final? continues client-number file:node file:version "
+      "file:ttl ";
+  if (!history_.extra(event).is_map()) return;
+  const OperationIndex o = history_.operation_of(event);
+  const bool has_usual_extras = !layout_.is_mapped || (has_standard_types_ && layout_.has_indices);
   for (const auto& [name, value] : history_.extra(event).as_map()) {
     const std::string path = mapped::word_of(name);
-    // In a home-made file, these two need not mean what they mean in Faultline's own.
-    const bool is_own = layout_.is_mapped && (path == "lost" || path == "found");
-    if ((is_usual_extra(path) && !is_own) || path == "ttl") continue;
-    const bool is_renamed = layout_.is_mapped && path.starts_with("file:");
-    fields.merge(fields_in(is_renamed ? path.substr(path.find(':') + 1) : path, value));
+    if (layout_.is_mapped && path == mapped::assumed_outcome) {
+      for (const auto& [flag, word] : value.as_map()) add(mapped::word_of(flag), {o, FieldCell::Origin::assumed, word});
+    } else if (!mapped::is_listed(understood, path) && !(has_usual_extras && is_usual_extra(path))) {
+      const bool is_renamed = layout_.is_mapped && path.starts_with("file:");
+      add(is_renamed ? path.substr(path.find(':') + 1) : path, {o, origin, value});
+    }
   }
-  return fields;
 }
 
-Fields FileFields::of(OperationIndex operation) const {
-  const EventIndex invoked = history_.invoked(operation), completed = history_.completed(operation);
-  Fields fields = of_event(completed);
-  fields.merge(of_event(invoked));
-  for (const auto& [role, event] : {std::pair{mapped::Role::result, completed}, {mapped::Role::value, invoked}}) {
-    if (event == none || !history_.packed(event).empty() || !history_.value(event).is_map()) continue;
-    fields.merge(fields_in(path_of(role, function_of(history_, operation)), history_.value(event)));
-  }
+void FileFields::add_result(OperationIndex operation) {
+  using enum FieldCell::Origin;
   const std::string& f = function_of(history_, operation);
-  if (completed == none || !mapped::is_read(f) || layout_.mapping.find(mapped::Role::call) == nullptr) return fields;
+  const std::string path = path_of(mapped::Role::result, f);
+  const Value& result = history_.value(history_.completed(operation));
+  if (f == "cas" || (layout_.is_mapped && mapped::is_listed(" put write append delete ", f))) {
+    const bool is_echo = result == history_.value(history_.invoked(operation));
+    if (!is_echo || (!result.is_map() && !layout_.results_are_outcomes && path != path_of(mapped::Role::value, f)))
+      add(path, {operation, result.is_map() ? reply : answer, result});
+  }
+  if (mapped::may_find_nothing(f) && result.is_map()) add(path, {operation, wrapped, result});
+  if (!mapped::is_read(f) || !has_records()) return;
   // The result of a record may be [value found], or a status beside the value.
-  const Value &asked = history_.value(invoked), &answer = history_.value(completed);
-  if (answer.is_pair() && answer.as_list()[1].is_boolean()) {
-    for (const std::size_t i : {0, 1})
-      fields.emplace(path_of(mapped::Role::result, f) + "." + std::to_string(i), answer.as_list()[i]);
+  if (result.is_pair() && result.as_list()[1].is_boolean()) {
+    add(path + ".0", {operation, wrapped, result.as_list()[0]});
+    add(path + ".1", {operation, wrapped, result.as_list()[1]});
   }
-  if (!mapped::is_blank(asked) && !mapped::is_blank(answer) && asked != answer && !asked.is_map())
-    fields.emplace(path_of(mapped::Role::value, f), asked);
-  return fields;
-}
-
-Fields FileFields::of_answer(OperationIndex operation) const {
-  Fields answered = of_event(history_.completed(operation));
-  Fields asked = of_event(history_.invoked(operation));
-  if (layout_.mapping.find(mapped::Role::call) != nullptr) {
-    answered.merge(asked);
-  } else {
-    std::erase_if(answered, [&](const auto& field) { return field_at(asked, field.first) == field.second; });
-  }
-  return answered;
+  const Value& argument = history_.value(history_.invoked(operation));
+  if (!mapped::is_blank(argument) && !mapped::is_blank(result) && argument != result && !argument.is_map())
+    add(path_of(mapped::Role::value, f), {operation, wrapped, argument});
 }
 
 std::string FileFields::path_of(mapped::Role role, std::string_view f) const {
@@ -77,29 +97,6 @@ std::string FileFields::path_of(mapped::Role role, std::string_view f) const {
     }
   }
   return role == mapped::Role::result ? path_of(mapped::Role::value, f) : "";
-}
-
-bool FileFields::is_ignored(const std::string& path, std::string_view f) const {
-  return std::ranges::any_of(layout_.mapping.entries, [&](const mapped::Entry& entry) {
-    const bool covers = path == entry.path || path.starts_with(entry.path + ".");
-    return entry.role == mapped::Role::ignore && covers && (entry.operation.empty() || entry.operation == f);
-  });
-}
-
-bool name_has_part(const std::string& path, std::initializer_list<const char*> parts) {
-  const std::string name = mapped::squeezed(path.substr(path.rfind('.') + 1));
-  return std::ranges::any_of(parts, [&](const char* part) { return name.find(part) != std::string::npos; });
-}
-
-bool names_circumstance(const std::string& path) {
-  if (name_has_part(path, {"stat", "err", "code", "result",  "resp", "reply", "out", "fail", "succe", "wrong",
-                           "not",  "val", "down", "exhaust", "key",  "ack",   "ok",  "lost", "chang", "replicated"}))
-    return false;
-  const std::string name = mapped::squeezed(path.substr(path.rfind('.') + 1));
-  return mapped::is_listed(" seq sequence index idx term epoch round try ts dc az via port role mode target ", name) ||
-         name_has_part(path, {"node",    "server",  "servedby", "replica", "host",   "endpoint",    "addr",
-                              "leader",  "member",  "peer",     "region",  "zone",   "latency",     "duration",
-                              "elapsed", "attempt", "tries",    "retried", "cached", "consistency", "timestamp"});
 }
 
 }  // namespace faultline::cli

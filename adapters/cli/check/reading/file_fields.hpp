@@ -1,52 +1,67 @@
-// The fields of an operation that no entry of the mapping took, and what their names suggest.
+// The parts of a file to which the mapping gives no meaning, as a table with one column for each path.
+//
+// A path only identifies its column. What a field may mean is decided from its values and from the user's entries, so
+// renaming an unread field changes no decision.
 #pragma once
 
-#include <initializer_list>
+#include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "history/mapping/layout.hpp"
 
 namespace faultline::cli {
 
-using Fields = std::map<std::string, Value>;  // by path; the members of a map are fields of their own
-
 inline const std::string& function_of(const History& history, OperationIndex operation) {
   return history.functions()[history.operation_function(operation)];
 }
 
-// A history with its layout. It keeps references to both.
+struct FieldCell {
+  enum class Origin : std::uint8_t {
+    request,  // an unread field of an invocation, or a member of the argument
+    reply,    // an unread field of a completion or record, or a member of a write's result
+    assumed,  // a status or flag whose word has no entry
+    answer,   // the result of a write or cas
+    wrapped   // a member of a read's result
+  };
+  OperationIndex operation = none;
+  Origin origin = Origin::reply;
+  Value value;
+};
+
+struct FieldColumn {
+  std::vector<FieldCell> cells;  // in the order of operations
+  bool is_answered = false;      // Some completion says more than its invocation did.
+
+  // The operation's first value, or nil.
+  [[nodiscard]] Value at(OperationIndex operation) const;
+};
+
+// It keeps references to the history and the layout.
 class FileFields {
  public:
-  FileFields(const History& history, const mapped::Layout& layout) : history_(history), layout_(layout) {}
+  FileFields(const History& history, const mapped::Layout& layout);
 
   [[nodiscard]] const History& history() const { return history_; }
   [[nodiscard]] const mapped::Layout& layout() const { return layout_; }
-
-  // The unread fields of both events, the members of an argument or result that was read whole, and a read's argument.
-  [[nodiscard]] Fields of(OperationIndex operation) const;
-  // Those that may be part of the answer. What an event knew at the invocation is not, but a record has all there.
-  [[nodiscard]] Fields of_answer(OperationIndex operation) const;
+  [[nodiscard]] const std::map<std::string, FieldColumn>& columns() const { return columns_; }
+  [[nodiscard]] bool has_records() const { return layout_.mapping.find(mapped::Role::call) != nullptr; }
+  // Whether the events have Jepsen's types, in which ok means that the operation happened.
+  [[nodiscard]] bool has_standard_types() const { return has_standard_types_; }
 
   // The path of an operation's field; empty if it has none. A result without an entry is where the argument is.
   [[nodiscard]] std::string path_of(mapped::Role role, std::string_view f) const;
-  [[nodiscard]] bool is_ignored(const std::string& path, std::string_view f) const;
 
  private:
-  [[nodiscard]] Fields of_event(EventIndex event) const;
+  void add(const std::string& path, FieldCell cell);
+  void add_extras(EventIndex event, FieldCell::Origin origin);
+  void add_result(OperationIndex operation);
 
   const History& history_;
   const mapped::Layout& layout_;
+  bool has_standard_types_;
+  std::map<std::string, FieldColumn> columns_;
 };
-
-// A value as one field, or its members if it is a map.
-Fields fields_in(const std::string& path, const Value& value);
-// Nil if there is no such field.
-Value field_at(const Fields& fields, const std::string& path);
-
-// Whether the last name of the path holds one of these texts, in any capitals.
-bool name_has_part(const std::string& path, std::initializer_list<const char*> parts);
-// Whether the name says where, when or how an operation ran, as "region" and "latency_ms" do.
-bool names_circumstance(const std::string& path);
 
 }  // namespace faultline::cli

@@ -1,7 +1,7 @@
 #include "misplaced.hpp"
 
 #include <algorithm>
-#include <tuple>
+#include <set>
 #include <unordered_set>
 
 #include "history/base/phrases.hpp"
@@ -10,208 +10,144 @@
 namespace faultline::cli {
 namespace {
 
-constexpr std::size_t most_columns = 100;
+// The different values in each column. The empty path has those that were read.
+using ValuesByPath = std::map<std::string, std::unordered_set<Value>>;
 
-bool stores_argument(std::string_view f) { return mapped::is_listed(" put write append enqueue push ", f); }
+bool stores_argument(std::string_view f) { return mapped::is_listed(" put write append enqueue push cas ", f); }
 
 // Go writes 0 and "" for a field that does not apply.
 bool is_datum(const Value& value) { return !mapped::is_blank(value) && value != Value(0) && !value.is_boolean(); }
 
-// The values of each field in some operations. The empty path has those that were read.
-struct Columns {
-  std::map<std::string, std::unordered_set<Value>> by_path{{"", {}}};
-
-  void add(const Fields& fields) {
-    for (const auto& [path, value] : fields) {
-      if (is_datum(value) && (by_path.size() < most_columns || by_path.contains(path))) by_path[path].insert(value);
-    }
-  }
-  [[nodiscard]] const std::unordered_set<Value>& as_read() const { return by_path.at(""); }
-  // What was read is nothing, a wrapper, or a status.
-  [[nodiscard]] bool may_be_elsewhere() const {
-    return std::ranges::all_of(as_read(), [](const Value& value) {
-      return value.is_map() || value.is_pair() || mapped::usual_outcome(value);
-    });
-  }
-};
-
-std::size_t count_shared(const std::unordered_set<Value>& seen, const std::unordered_set<Value>& written) {
-  return static_cast<std::size_t>(
-      std::ranges::count_if(seen, [&](const Value& value) { return written.contains(value); }));
+bool is_wrapper_or_status(const Value& value) {
+  return value.is_map() || value.is_pair() || mapped::usual_outcome(value);
 }
 
-// Maps that are written and read with the same members are data, also where their values differ.
-bool have_same_members(const Columns& arguments, const Columns& results) {
-  const auto shapes = [](const Columns& columns) {
-    std::set<std::vector<Value>> found;
-    for (const Value& value : columns.as_read()) {
-      std::vector<Value> names;
-      for (const auto& member : value.is_map() ? value.as_map() : std::span<const Value::Entry>())
-        names.push_back(member.first);
-      if (!names.empty()) found.insert(std::move(names));
-    }
-    return found;
-  };
-  const auto read = shapes(results);
-  return !read.empty() && std::ranges::includes(shapes(arguments), read);
-}
-
-Places best_places(const Columns& arguments, const Columns& results, bool has_appends) {
-  const bool may_move_arguments = arguments.may_be_elsewhere(),
-             may_move_results = results.may_be_elsewhere() || results.as_read().size() == 1;
-  Places best;
-  std::pair<bool, std::size_t> best_rank;
-  for (const auto& [argument, written] : arguments.by_path) {
-    if (!argument.empty() && (!may_move_arguments || names_circumstance(argument))) continue;
-    for (const auto& [result, seen] : results.by_path) {
-      if (!result.empty() && (!may_move_results || names_circumstance(result))) continue;
-      if (name_has_part(result, {"want", "expect", "last", "prev"})) continue;  // The test says what it wished for.
-      // A number that writes have too, such as an id, equals a written value by chance.
-      const auto on_writes = arguments.by_path.find(result);
-      const bool counts = !result.empty() && result != argument && on_writes != arguments.by_path.end() &&
-                          std::ranges::any_of(on_writes->second, &Value::is_integer);
-      const std::size_t shared = count_shared(seen, written);
-      if (shared == 0 || (counts && !name_has_part(result, {"val", "res", "out", "ret", "repl"}))) continue;
-      if (!has_appends && 2 * shared < seen.size()) continue;
-      // Any field that reads and writes share, such as a key, agrees with itself.
-      const std::pair rank(argument != result, shared);
-      if (rank <= best_rank) continue;
+// The two columns that share the most values.
+std::optional<Places> best_places(const ValuesByPath& arguments, const ValuesByPath& results, std::size_t writes) {
+  const bool may_move_arguments = std::ranges::all_of(arguments.at(""), is_wrapper_or_status);
+  const bool may_move_results = std::ranges::all_of(results.at(""), is_wrapper_or_status) || results.at("").size() == 1;
+  std::optional<Places> best;
+  std::pair<bool, std::ptrdiff_t> best_rank;
+  for (const auto& written : arguments) {
+    for (const auto& [path, seen] : results) {
+      if ((!written.first.empty() && !may_move_arguments) || (!path.empty() && !may_move_results)) continue;
+      const auto shared = std::ranges::count_if(seen, [&](const Value& v) { return written.second.contains(v); });
+      // Any field that reads and writes have in common, such as a key, agrees with itself, but its values repeat.
+      if (path == written.first && 2 * written.second.size() <= writes) continue;
+      const std::pair rank(path != written.first, shared);
+      if (shared == 0 || rank <= best_rank) continue;
       best_rank = rank;
-      best = {.argument = argument, .result = result};
+      best = Places{written.first, path};
     }
   }
-  return best_rank.first || name_has_part(best.argument, {"val"}) ? best : Places{};
+  return best;
 }
 
-// The unread fields that every operation has, and whose values repeat. REQUIRES: there is an operation.
-std::vector<std::string> repeating_fields(const FileFields& unread, const Places& places) {
-  const History& history = unread.history();
-  std::map<std::string, std::unordered_set<Value>> columns;
-  for (const auto& [path, value] : unread.of(0)) {
-    const bool is_in_argument = path.starts_with(unread.path_of(mapped::Role::value, "") + ".");
-    const bool is_data = is_in_argument && places.argument.empty() && !name_has_part(path, {"key"});
-    if (!names_circumstance(path) && !is_data && columns.size() < most_columns) columns.try_emplace(path);
-  }
-  for (OperationIndex o = 0; o < history.operation_count() && !columns.empty(); ++o) {
-    const Fields fields = unread.of(o);
-    std::erase_if(columns, [&](const auto& column) {
-      const Value value = field_at(fields, column.first);
-      return mapped::is_blank(value) || value.is_boolean() || value.is_real();
-    });
-    for (auto& [path, values] : columns) values.insert(fields.at(path));
-  }
-  std::vector<std::string> paths;
-  for (const auto& [path, values] : columns) {
-    if (values.size() > 1 && values.size() < history.operation_count()) paths.push_back(path);
-  }
-  return paths;
+// Maps that are written and read with the same members are data, even if their values differ.
+bool have_same_members(const Value& a, const Value& b) {
+  return a.is_map() && b.is_map() &&
+         std::ranges::equal(a.as_map(), b.as_map(), {}, &Value::Entry::first, &Value::Entry::first);
 }
 
 }  // namespace
 
-Operation operation_with(const FileFields& unread, const Places& places, OperationIndex operation) {
-  Operation moved = unread.history().operation(operation);
-  if (places.key.empty() && !places.moves_values()) return moved;
-  const Fields fields = unread.of(operation);
-  if (!places.key.empty()) moved.key = key_at(unread, places.key, operation);
-  if (mapped::may_find_nothing(moved.f)) {
-    if (!places.result.empty()) moved.output = field_at(fields, places.result);
-  } else if (fields.contains(places.argument)) {
-    const Value& argument = fields.at(places.argument);
-    moved.input = moved.input.is_pair() ? Value::list({moved.input.as_list()[0], argument}) : argument;
-  }
-  return moved;
+std::vector<std::string> Places::entries(const FileFields& unread) const {
+  std::vector<std::string> all, parts = key;
+  if (unread.history().keys().size() > 1) parts.push_back(unread.path_of(mapped::Role::key, ""));
+  if (!key.empty()) all.push_back("key=" + mapped::quoted_word(join(parts, "+")));
+  if (!argument.empty()) all.push_back("value=" + mapped::quoted_word(argument));
+  if (!result.empty()) all.push_back("result=" + mapped::quoted_word(result));
+  return all;
 }
 
-Places places_of_values(const FileFields& unread) {
+Value Places::key_of(const FileFields& unread, OperationIndex operation) const {
+  std::vector<Value> parts;
+  parts.reserve(key.size() + 1);
+  for (const std::string& path : key) parts.push_back(unread.columns().at(path).at(operation));
+  const Value& known = unread.history().key(unread.history().invoked(operation));
+  if (parts.empty() || !known.is_null()) parts.push_back(known);
+  return parts.size() == 1 ? parts[0] : mapped::joined_key(parts);
+}
+
+Value Places::value_of(const FileFields& unread, OperationIndex operation) const {
   const History& history = unread.history();
-  Columns arguments, results;
+  const std::string& f = function_of(history, operation);
+  const bool reads = mapped::may_find_nothing(f);
+  if (reads && history.outcome(operation) != Outcome::ok) return {};
+  if (const std::string& path = reads ? result : argument; !path.empty())
+    return unread.columns().at(path).at(operation);
+  const EventIndex invoked = history.invoked(operation), completed = history.completed(operation);
+  Value value = history.copy_of_value(reads ? completed : invoked);
+  // An event may name its argument only when it completes.
+  if (value.is_null() && !unread.layout().is_mapped && completed != none) value = history.copy_of_value(completed);
+  if (f != "cas") return value;
+  return value.is_pair() ? value.as_list()[1] : Value();
+}
+
+std::optional<Places> misplaced_values(const FileFields& unread) {
+  const History& history = unread.history();
+  ValuesByPath arguments{{"", {}}}, results{{"", {}}};
+  std::set<std::string> with_values;  // names of operations
+  bool reads_writes = false;
+  std::size_t writes = 0;
+  Value last_written;
   for (OperationIndex o = 0; o < history.operation_count(); ++o) {
     const std::string& f = function_of(history, o);
-    const bool is_answer = mapped::may_find_nothing(f) && history.outcome(o) == Outcome::ok;
-    if (!is_answer && !stores_argument(f) && f != "cas") continue;
-    Fields fields = unread.of(o);
-    const Value& value = history.value(is_answer ? history.completed(o) : history.invoked(o));
-    fields[""] = f == "cas" && value.is_pair() ? value.as_list()[1] : value;
-    if ((is_answer ? arguments : results).as_read().contains(fields[""])) return {};
+    const bool reads = mapped::may_find_nothing(f);
+    if ((!reads && !stores_argument(f)) || (reads_writes && with_values.contains(f))) continue;
+    if (!reads && f != "cas") ++writes;
+    const Value value = Places().value_of(unread, o);
+    if (!mapped::is_blank(value)) with_values.insert(f);
+    if (!is_datum(value)) continue;
+    reads_writes |=
+        (reads ? arguments : results)[""].contains(value) || (reads && have_same_members(value, last_written));
+    if (!reads) last_written = value;
     // The argument of a read may be its key.
-    if (is_answer && value == history.key(history.invoked(o))) fields.erase("");
-    (is_answer ? results : arguments).add(fields);
+    if (!reads || value != history.key(history.invoked(o))) (reads ? results : arguments)[""].insert(value);
   }
-  if (have_same_members(arguments, results)) return {};
-  return best_places(arguments, results, std::ranges::count(history.functions(), "append") > 0);
+  // Sums and concatenations are results that no single operation wrote.
+  const bool composes = arguments[""].empty() || with_values.contains("append");
+  bool is_missing = false;
+  for (const auto& [path, column] : unread.columns()) {
+    const bool may_be_result = composes || column.cells.size() < history.operation_count();
+    for (const auto& [o, origin, value] : column.cells) {
+      if (!is_datum(value) || origin == FieldCell::Origin::assumed || origin == FieldCell::Origin::answer) continue;
+      const std::string& f = function_of(history, o);
+      const bool reads = mapped::may_find_nothing(f) && history.outcome(o) == Outcome::ok && column.is_answered;
+      is_missing |= !with_values.contains(f) && (reads ? may_be_result : stores_argument(f));
+      // A cas has two values, and reads return both.
+      if (!reads_writes && f != "cas" && (reads || stores_argument(f)))
+        (reads ? results : arguments)[path].insert(value);
+    }
+  }
+  if (auto best = best_places(arguments, results, writes); best && !reads_writes) return best;
+  return is_missing ? std::optional(Places()) : std::nullopt;
 }
 
-std::vector<std::string> possible_keys(const FileFields& unread, const Places& places) {
-  const History& history = unread.history();
-  if (history.keys().size() > 1 || history.operation_count() == 0 || unread.layout().mapping.tells(mapped::Role::key))
-    return {};
-  return repeating_fields(unread, places);
-}
-
-std::vector<std::string> possible_joined_keys(const FileFields& unread) {
-  constexpr std::size_t most_fields = 6;
+std::vector<Places> possible_keys(const FileFields& unread) {
+  constexpr std::size_t most_joined = 40;
   const History& history = unread.history();
   const bool is_settled = history.keys().size() > 1 || unread.layout().mapping.tells(mapped::Role::key);
-  const std::string known = is_settled ? unread.path_of(mapped::Role::key, "") : "";
-  if (history.operation_count() == 0 || (known.empty() && is_settled)) return {};
-  std::vector<std::string> fields = repeating_fields(unread, {});
-  std::erase_if(fields, [](const std::string& path) { return path.find('+') != std::string::npos; });
-  fields.resize(std::min(fields.size(), most_fields));
-  std::vector<std::string> keys;
-  for (const std::size_t size : {2U, 3U}) {
-    for (unsigned subset = 1; subset < 1U << fields.size(); ++subset) {
-      std::vector<std::string> parts;
-      for (std::size_t i = 0; i < fields.size(); ++i) {
-        if ((subset >> i & 1U) != 0) parts.push_back(fields[i]);
-      }
-      if (!known.empty()) parts.push_back(known);
-      if (parts.size() == size) keys.push_back(join(parts, "+"));
+  if (is_settled && unread.path_of(mapped::Role::key, "").empty()) return {};
+  std::vector<Places> keys;
+  for (const auto& [path, column] : unread.columns()) {
+    std::unordered_set<Value> values;
+    bool fits = std::ranges::count(column.cells, FieldCell::Origin::wrapped, &FieldCell::origin) == 0;
+    for (OperationIndex o = 0; fits && o < history.operation_count(); ++o) {
+      const Value& value = *values.insert(column.at(o)).first;
+      fits = !mapped::is_blank(value) && !value.is_boolean() && !value.is_real();
+    }
+    if (fits && values.size() > 1 && values.size() < history.operation_count()) keys.push_back({.key = {path}});
+  }
+  const std::size_t fields = keys.size(), most_parts = is_settled ? 2 : 3;
+  for (std::size_t i = 0; i < keys.size() && keys[i].key.size() < most_parts; ++i) {
+    for (std::size_t field = 0; field < fields && keys.size() < fields + most_joined; ++field) {
+      Places longer = keys[i];
+      longer.key.push_back(keys[field].key[0]);
+      if (longer.key.back() > keys[i].key.back()) keys.push_back(std::move(longer));
     }
   }
   return keys;
-}
-
-Value key_at(const FileFields& unread, const std::string& path, OperationIndex operation) {
-  const Fields fields = unread.of(operation);
-  if (fields.contains(path)) return fields.at(path);
-  std::vector<Value> parts;
-  for (const std::string& part : split(path, '+')) {
-    const bool is_unread = fields.contains(part);
-    parts.push_back(is_unread ? fields.at(part) : unread.history().key(unread.history().invoked(operation)));
-    if (!is_unread) break;  // The key that was read comes last, and may have parts of its own.
-  }
-  return mapped::joined_key(parts);
-}
-
-std::set<std::string> possible_arguments(const FileFields& unread) {
-  const History& history = unread.history();
-  std::map<std::string, Columns> lacking;  // by operation
-  std::set<std::string> complete;
-  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
-    const std::string& f = function_of(history, o);
-    if (complete.contains(f) || !(stores_argument(f) || f == "cas" || mapped::may_find_nothing(f))) continue;
-    const Operation operation = history.operation(o);
-    const Value& value = mapped::may_find_nothing(f) ? operation.output : operation.input;
-    const bool has_it =
-        f == "cas" ? value.is_pair() && !mapped::is_blank(value.as_list()[1]) : !mapped::is_blank(value);
-    // An event may name its argument only when it completes.
-    const bool is_restated = !unread.layout().is_mapped && value.is_null() && !operation.output.is_null();
-    if (has_it || is_restated) {
-      complete.insert(f);
-      lacking.erase(f);
-    } else {
-      lacking[f].add(unread.of(o));
-    }
-  }
-  if (std::ranges::all_of(lacking, [](const auto& entry) { return mapped::may_find_nothing(entry.first); })) return {};
-  std::set<std::string> paths;
-  for (const auto& [f, columns] : lacking) {
-    for (const auto& [path, values] : columns.by_path) {
-      if (!path.empty() && !names_circumstance(path)) paths.insert(path);
-    }
-  }
-  return paths;
 }
 
 }  // namespace faultline::cli

@@ -13,384 +13,270 @@
 namespace faultline::cli {
 namespace {
 
-using WordDoubt = OutcomeWord::Doubt;
-using OperationsByWord = std::map<Value, std::vector<OperationIndex>>;
-
-constexpr std::size_t most_words = 5;
-constexpr std::size_t most_fields = 200;
+constexpr std::size_t most_words = 12;
 
 bool is_zero_value(const Value& value) { return mapped::is_blank(value) || value == Value(0) || value == Value(false); }
 
-bool names_failure(const std::string& name) {
-  return name_has_part(
-      name, {"fail", "reject", "refus", "conflict", "mismatch", "abort", "denied", "err", "timedout", "unknown"});
+bool is_between(const Value& value, int least, int most) {
+  return value.is_integer() && value.as_integer() >= least && value.as_integer() <= most;
 }
 
-bool names_success(const std::string& name) {
-  return !name_has_part(name, {"not", "un", "fail"}) &&
-         name_has_part(name, {"applied", "swapped", "succe", "committed", "acquired", "updated", "acked",
-                              "acknowledged", "completed"});
+// The return codes of C, and the statuses of HTTP.
+bool is_code(const Value& word) {
+  return is_between(word, -1, 1) || is_between(word, 200, 204) || is_between(word, 400, 599);
 }
 
-bool suggests_success(const std::string& path, const Value& word) {
-  if (names_failure(path) && (is_zero_value(word) || mapped::says_no_error(word))) return true;
-  if (word == Value(true) || word == Value(1)) return names_success(path);
-  if (word.is_integer()) return word.as_integer() / 100 == 2;
-  return mapped::is_word(word) &&
-         (mapped::usual_outcome(word) == mapped::Role::ok || names_success(mapped::word_of(word)));
+// What a text says by itself. True and false say nothing, because the flag may be "applied" as well as "rejected".
+std::optional<mapped::Role> plain_meaning(const Value& word) {
+  if (!mapped::is_word(word) || mapped::is_listed(" true false yes no 1 ", mapped::squeezed(word.as_text())))
+    return std::nullopt;
+  return proves_nothing(word) ? mapped::Role::info : mapped::usual_outcome(word);
 }
 
-bool suggests_failure(const std::string& path, const Value& word) {
-  if (suggests_success(path, word)) return false;
-  if (names_failure(path) || (!word.is_integer() && proves_nothing(word))) return true;
-  if (word.is_integer()) return word.as_integer() >= 400 && name_has_part(path, {"http", "code", "stat"});
-  if (word == Value(false)) return names_success(path);
-  return mapped::is_word(word) && (mapped::usual_outcome(word) || names_failure(mapped::word_of(word)));
+bool says_failure(const Value& word) { return plain_meaning(word).value_or(mapped::Role::ok) != mapped::Role::ok; }
+
+// Whether a read may return this for a missing key. Protocols answer with words in capitals, such as END.
+bool is_missing_marker(const Value& result) {
+  if (!mapped::is_word(result))
+    return result == Value(-1) || result == Value::list(std::vector<Value>()) || result == Value::map({});
+  const std::string_view text = result.as_text();
+  return text.empty() || mapped::is_listed(" nil null none ", mapped::squeezed(text)) ||
+         !mapped::missing_key_text(result).empty() ||
+         (text.size() > 2 && text.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ_") == std::string_view::npos);
 }
-
-// One field of the successful operations with one name.
-struct WordColumn {
-  OperationsByWord by_word;
-  bool is_data = false;  // It has many values, or numbers that are no codes. They all count as "*".
-  bool has_numbers = false;
-  bool is_result = false;
-  bool is_unsettled = false;
-
-  void add(const Value& value, OperationIndex operation) {
-    has_numbers = has_numbers || value.is_integer() || value.is_real();
-    const bool is_code = value.is_integer() && value.as_integer() >= -1 && value.as_integer() < 600;
-    const bool is_short_word = mapped::is_word(value) && value.as_text().size() <= 80;
-    const bool is_word = is_code || is_short_word || value.is_boolean() || value.is_null();
-    if (!is_data && (!is_word || (by_word.size() > most_words && !by_word.contains(value)))) {
-      is_data = true;
-      for (const auto& [word, operations] : std::exchange(by_word, {}))
-        std::ranges::copy(operations, std::back_inserter(by_word[class_of(word)]));
-    }
-    by_word[class_of(value)].push_back(operation);
-  }
-
-  [[nodiscard]] Value class_of(const Value& value) const { return is_data && !mapped::is_blank(value) ? "*" : value; }
-
-  // 0, 1 and the statuses of HTTP are codes.
-  [[nodiscard]] bool has_only_counts() const {
-    return std::ranges::all_of(by_word, [](const auto& word) {
-      const std::int64_t number = word.first.is_integer() ? word.first.as_integer() : 0;
-      return number > 1 && number != 200 && number < 400;
-    });
-  }
-};
-
-struct Successes {
-  std::vector<OperationIndex> operations;
-  std::map<std::string, WordColumn> columns;  // by path
-
-  // Gives the word nil to the operations that lack a field.
-  void add_missing() {
-    for (auto& [path, column] : columns) {
-      if (column.is_unsettled || column.is_result) continue;
-      std::vector<OperationIndex> present, missing;
-      for (const auto& [word, having] : column.by_word) present.insert(present.end(), having.begin(), having.end());
-      std::ranges::sort(present);
-      std::ranges::set_difference(operations, present, std::back_inserter(missing));
-      if (!missing.empty()) column.by_word[Value()] = std::move(missing);
-    }
-  }
-};
-
-// The words of one field in the operations that cannot be refused.
-struct PlainWords {
-  std::set<Value> of_writes, of_reads, of_answered_reads;
-  bool varies = false;  // among operations with one name
-  bool varies_among_writes = false;
-};
 
 class OutcomeSurvey {
  public:
-  OutcomeSurvey(const FileFields& unread, const OutcomeContext& context)
-      : unread_(unread), history_(unread.history()), context_(context), has_result_(history_.operation_count()) {}
+  OutcomeSurvey(const FileFields& unread, const Places& places, const OutcomeContext& context)
+      : unread_(unread), history_(unread.history()), places_(places), context_(context) {}
 
-  std::vector<OutcomeField> run() {
-    for (OperationIndex o = 0; o < history_.operation_count(); ++o) note_argument(o);
+  std::vector<OutcomeWord> run() {
     for (OperationIndex o = 0; o < history_.operation_count(); ++o) {
-      if (history_.outcome(o) == Outcome::ok) collect_success(o);
+      const std::string& f = function_of(history_, o);
+      has_unknown_outcomes_ |= history_.outcome(o) == Outcome::info;
+      if (history_.outcome(o) == Outcome::ok) successes_[f].push_back(o);
+      if (mapped::is_listed(" put write append cas swap ", f)) written_.insert(places_.value_of(unread_, o));
     }
-    for (OperationIndex o = 0; o < history_.operation_count(); ++o) {
-      if (history_.outcome(o) == Outcome::fail || history_.outcome(o) == Outcome::info) collect_failure(o);
+    for (const auto& [path, column] : unread_.columns()) {
+      if (column.is_answered) weigh_column(path, column);
     }
-    for (auto& [f, successes] : successes_) successes.add_missing();
-    for (const auto& [f, successes] : successes_) {
-      for (const auto& [path, column] : successes.columns) weigh(f, path, column);
+    for (OperationIndex o = 0; unread_.layout().is_mapped && o < history_.operation_count(); ++o) {
+      if (history_.outcome(o) == Outcome::fail || history_.outcome(o) == Outcome::info) weigh_failure(o);
+      if (history_.outcome(o) == Outcome::ok && mapped::may_find_nothing(function_of(history_, o))) weigh_result(o);
     }
-    for (const auto& [place, words] : failures_) add_all(OutcomeField::Kind::failure, place.first, place.second, words);
-    for (const auto& [f, words] : markers_) add_all(OutcomeField::Kind::missing_key, f, "", words);
-    for (const auto& [f, words] : error_results_) add_all(OutcomeField::Kind::unread, f, result_path(f), words);
     return std::move(found_);
   }
 
  private:
-  [[nodiscard]] std::string result_path(const std::string& f) const {
-    return context_.places.result.empty() ? unread_.path_of(mapped::Role::result, f) : context_.places.result;
+  using Role = mapped::Role;
+  using Origin = FieldCell::Origin;
+  using Words = std::map<Value, std::vector<OperationIndex>>;
+
+  // What the successful operations show about one column.
+  struct Evidence {
+    std::unordered_set<Value> values, of_answered_reads;
+    bool is_measure = false;  // It holds ids, times or the like, and not codes.
+    bool is_zero_a_code = true;
+  };
+
+  [[nodiscard]] bool is_answered_read(OperationIndex o) const {
+    if (!mapped::may_find_nothing(function_of(history_, o))) return false;
+    const Value result = places_.value_of(unread_, o);
+    return !is_zero_value(result) &&
+           (written_.contains(result) || !(is_missing_marker(result) || says_failure(result)));
   }
 
-  [[nodiscard]] std::span<const Value::Entry> assumptions(OperationIndex o) const {
-    const Value& assumed = history_.extra(history_.completed(o)).get(mapped::assumed_outcome);
-    return unread_.layout().is_mapped && assumed.is_map() ? assumed.as_map() : std::span<const Value::Entry>();
-  }
-
-  void note_argument(OperationIndex o) {
-    has_unknown_outcomes_ = has_unknown_outcomes_ || history_.outcome(o) == Outcome::info;
-    if (!unread_.layout().is_mapped || mapped::may_find_nothing(function_of(history_, o))) return;
-    const Operation operation = operation_with(unread_, context_.places, o);
-    if (operation.f != "delete")
-      written_.insert(operation.input.is_pair() ? operation.input.as_list()[1] : operation.input);
-  }
-
-  WordColumn* column_at(const std::string& f, const std::string& path) {
-    auto& columns = successes_[f].columns;
-    return columns.size() < most_fields || columns.contains(path) ? &columns[path] : nullptr;
-  }
-
-  void collect_success(OperationIndex o) {
-    const std::string& f = function_of(history_, o);
-    const bool reads = mapped::may_find_nothing(f);
-    const Places& places = context_.places;
-    successes_[f].operations.push_back(o);
-    Fields fields = unread_.of_answer(o);
-    if (history_.packed(history_.completed(o)).empty()) {
-      const Value& answer = history_.value(history_.completed(o));
-      const bool may_be_wrapper =
-          reads ? !places.result.empty() : has_plain_answer(f) && answer != history_.value(history_.invoked(o));
-      if (answer.is_map() && may_be_wrapper) fields.merge(fields_in(unread_.path_of(mapped::Role::result, f), answer));
-      if (!answer.is_map() && has_plain_answer(f)) collect_answer(o, answer);
+  void weigh_column(const std::string& path, const FieldColumn& column) {
+    Evidence evidence;
+    std::map<std::string, std::vector<FieldCell>> by_function;
+    std::size_t count = 0, zeros = 0;
+    for (FieldCell cell : column.cells) {
+      const std::string& f = function_of(history_, cell.operation);
+      if (cell.origin == Origin::wrapped && !places_.result.empty()) cell.origin = Origin::reply;
+      if (path == places_.argument || cell.origin == Origin::request || cell.origin == Origin::wrapped) continue;
+      if (path == places_.result) cell.origin = Origin::answer;
+      if (cell.origin == Origin::answer && (context_.checks_answers || mapped::may_find_nothing(f))) continue;
+      if (history_.outcome(cell.operation) != Outcome::ok) continue;
+      ++count;
+      if (cell.value == Value(0)) ++zeros;
+      evidence.values.insert(cell.value);
+      if (is_answered_read(cell.operation)) evidence.of_answered_reads.insert(cell.value);
+      by_function[f].push_back(std::move(cell));
     }
-    if (reads) collect_result(o);
-    for (const auto& [path, value] : fields) {
-      if (path == places.argument || (path == places.result && (reads || written_.contains(value)))) continue;
-      if (WordColumn* column = column_at(f, path)) column->add(value, o);
+    const auto is_quantity = [](const Value& v) { return v == Value(1) || (v.is_integer() && !is_code(v)); };
+    const bool is_unique = count > 2 && evidence.values.size() == count;
+    const bool is_everywhere = count > 3 && column.cells.size() >= history_.operation_count();
+    const bool has_many = evidence.values.size() > 2 * most_words || (is_unique && count > 4);
+    evidence.is_measure = has_many || (is_unique && std::ranges::all_of(evidence.values, is_quantity));
+    evidence.is_zero_a_code = !has_many || 4 * zeros > count;
+    // A status has one or two words for a read that returned a value.
+    const bool is_incidental =
+        (evidence.of_answered_reads.size() > 2 && places_.result.empty()) || (is_unique && is_everywhere);
+    if (is_incidental && std::ranges::none_of(evidence.values, says_failure)) return;
+    for (const auto& [f, cells] : by_function) weigh_words(f, path, cells, evidence);
+  }
+
+  // Whether the cell only repeats a value of the store, or counts the keys that a delete removed.
+  [[nodiscard]] bool is_stored_value(const std::string& f, const FieldCell& cell) const {
+    if (cell.origin != Origin::answer && (f == "cas" || !mapped::is_word(cell.value))) return false;
+    if (f != "cas") return written_.contains(cell.value) || (f == "delete" && is_between(cell.value, 0, 1));
+    const Value& asked = history_.value(history_.invoked(cell.operation));
+    return cell.value == asked || (asked.is_pair() && std::ranges::count(asked.as_list(), cell.value) > 0);
+  }
+
+  [[nodiscard]] Words words_of(const std::string& f, const std::vector<FieldCell>& cells,
+                               const Evidence& evidence) const {
+    const bool has_only_values = std::ranges::all_of(
+        cells, [&](const FieldCell& cell) { return mapped::is_blank(cell.value) || is_stored_value(f, cell); });
+    Words words;
+    for (const FieldCell& cell : cells) {
+      const Value& value = cell.value;
+      if (!mapped::is_blank(value) && (has_only_values || (!is_code(value) && is_stored_value(f, cell)))) continue;
+      const bool is_word = mapped::is_word(value) || is_code(value) ||
+                           (is_between(value, -99'999, 99'999) && !unread_.has_standard_types());
+      const bool is_known = mapped::is_blank(value) || (value == Value(0) && evidence.is_zero_a_code) ||
+                            value.is_boolean() || mapped::usual_outcome(value) ||
+                            (evidence.of_answered_reads.size() <= 2 && evidence.of_answered_reads.contains(value));
+      words[is_known || (is_word && !evidence.is_measure) ? value : Value("*")].push_back(cell.operation);
     }
-    for (const auto& [path, value] : assumptions(o)) {
-      WordColumn& column = successes_[f].columns[mapped::word_of(path)];
-      column.is_unsettled = true;
-      column.add(value, o);
+    if (cells.front().origin != Origin::reply || has_only_values) return words;
+    for (const OperationIndex o : successes_.at(f)) {
+      if (!std::ranges::binary_search(cells, o, {}, &FieldCell::operation)) words[Value()].push_back(o);
     }
+    return words;
   }
 
-  [[nodiscard]] bool has_plain_answer(const std::string& f) const {
-    const bool is_home_made_write = unread_.layout().is_mapped && mapped::is_listed(" put write append delete ", f);
-    return !context_.checks_answers && (f == "cas" || is_home_made_write);
-  }
-
-  // The answer to a change may be a word for its outcome, unless it repeats a value.
-  void collect_answer(OperationIndex o, const Value& answer) {
-    const std::string& f = function_of(history_, o);
-    const Value& asked = history_.value(history_.invoked(o));
-    if (answer == asked || (asked.is_pair() && std::ranges::count(asked.as_list(), answer) > 0)) return;
-    const bool may_be_status = answer.is_null() || (mapped::is_word(answer) && !written_.contains(answer));
-    if (f != "cas" && !may_be_status) return;
-    WordColumn& column = successes_[f].columns[unread_.path_of(mapped::Role::result, f)];
-    column.is_result = true;
-    column.add(answer, o);
-  }
-
-  void collect_result(OperationIndex o) {
-    const Operation read = operation_with(unread_, context_.places, o);
-    const Value& result = read.output;
-    const bool is_empty =
-        (result.is_map() && result.as_map().empty()) || (result.is_list() && result.as_list().empty());
-    has_result_[o] = !is_zero_value(result) && !is_empty;
-    const bool holds_one_value =
-        context_.model.empty() || mapped::is_listed(" register cas-register kv ", context_.model);
-    if (!unread_.layout().is_mapped || !holds_one_value || result.is_null()) return;
-    if (written_.contains(result) || result == context_.initial || (result == Value("") && read.f == "get")) return;
-    const bool says_nil =
-        mapped::is_word(result) && mapped::is_listed(" nil null none ", mapped::squeezed(result.as_text()));
-    const bool says_missing = mapped::is_word(result) && !mapped::missing_key_text(result).empty();
-    // Protocols answer with words in capitals, such as END.
-    const bool is_reply = mapped::is_word(result) && result.as_text().size() > 2 && !suggests_failure("", result) &&
-                          result.as_text().find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ_") == std::string_view::npos;
-    const bool is_marker =
-        is_empty || is_reply || says_nil || says_missing || result == Value("") || result == Value(-1);
-    if (!is_marker && !(mapped::is_word(result) && suggests_failure("", result))) return;
-    has_result_[o] = false;
-    OperationsByWord& words = (is_marker ? markers_ : error_results_)[read.f];
-    if (words.size() < most_words || words.contains(result)) words[result].push_back(o);
-  }
-
-  // An unread field that is empty in all successes may say why an operation failed.
-  bool collect_reason(OperationIndex o) {
-    const std::string& f = function_of(history_, o);
-    for (const auto& [path, word] : unread_.of_answer(o)) {
-      if (!mapped::is_word(word) || mapped::is_blank(word) || names_circumstance(path)) continue;
-      const bool is_assumed = history_.outcome(o) == Outcome::fail && !assumptions(o).empty();
-      const bool may_be_absent = mapped::is_read(f) && !mapped::missing_key_text(word).empty();
-      const auto column = successes_[f].columns.find(path);
-      const auto is_blank = [](const auto& counted) { return mapped::is_blank(counted.first); };
-      const bool is_reason =
-          column == successes_[f].columns.end() || std::ranges::all_of(column->second.by_word, is_blank);
-      if (!may_be_absent && !(is_assumed && is_reason)) continue;
-      OperationsByWord& words = failures_[{f, path}];
-      if (words.size() == most_words && !words.contains(word)) continue;
-      words[word].push_back(o);
-      return true;
-    }
-    return false;
-  }
-
-  // A file that marks unknown outcomes in another way shows that its failures are certain, unless their error denies it.
-  void collect_failure(OperationIndex o) {
-    if (collect_reason(o) || history_.outcome(o) != Outcome::fail || assumptions(o).empty()) return;
-    const Value& error = history_.operation_extra(o, "error");
-    if (is_failed_precondition(error) || (has_unknown_outcomes_ && !proves_nothing(error))) return;
-    OperationsByWord& words = failures_[{function_of(history_, o), ""}];
-    const bool is_told_by_error = mapped::is_word(error) && (words.size() < most_words || words.contains(error));
-    words[is_told_by_error ? error : assumptions(o).front().second].push_back(o);
-  }
-
-  void add_all(OutcomeField::Kind kind, const std::string& f, const std::string& path, const OperationsByWord& words) {
-    OutcomeField& field = found_.emplace_back(OutcomeField{kind, f, path});
-    for (const auto& [word, operations] : words) field.words.push_back({word, operations, WordDoubt::likely});
-  }
-
-  [[nodiscard]] bool any_has_result(const std::vector<OperationIndex>& operations) const {
-    return std::ranges::any_of(operations, [&](OperationIndex o) { return has_result_[o]; });
-  }
-
-  const PlainWords& plain_words(const std::string& path) {
-    const auto [known, is_new] = plain_words_.try_emplace(path);
-    PlainWords& plain = known->second;
-    if (!is_new) return plain;
-    for (const auto& [f, successes] : successes_) {
-      const auto column = successes.columns.find(path);
-      if (column == successes.columns.end() || context_.is_refusable(f)) continue;
-      const bool reads = mapped::may_find_nothing(f), varies = column->second.by_word.size() > 1;
-      plain.varies = plain.varies || varies;
-      plain.varies_among_writes = plain.varies_among_writes || (!reads && (varies || column->second.is_data));
-      for (const auto& [word, operations] : column->second.by_word) {
-        (reads ? plain.of_reads : plain.of_writes).insert(word);
-        if (any_has_result(operations)) plain.of_answered_reads.insert(word);
-      }
-    }
-    return plain;
-  }
-
-  void weigh(const std::string& f, const std::string& path, const WordColumn& column) {
-    if (unread_.is_ignored(path, f) || is_last_word(f, path, column)) return;
-    const PlainWords& plain = plain_words(path);
-    const Value success = column.is_unsettled ? stated_success(f, path) : Value();
-    const bool reads = mapped::may_find_nothing(f);
-    OutcomeField field{column.is_unsettled ? OutcomeField::Kind::unsettled : OutcomeField::Kind::unread, f, path};
-    // Go's omitempty and the JSON of protocol buffers leave out what is false.
-    const bool may_omit_false = success == Value(true) && !reads;
-    field.may_be_refusal = may_omit_false || (context_.is_refusable(f) && may_mark_refusals(f, path, column, plain));
-    for (const auto& [word, operations] : column.by_word) {
-      OutcomeWord& weighed = field.words.emplace_back(OutcomeWord{word, operations});
-      if (suggests_success(path, word) || any_has_result(operations)) continue;
-      if (field.may_be_refusal || !success.is_null() || may_mark_lost_answer(path, column, word, plain))
-        weighed.doubt = suggests_failure(path, word) || !success.is_null() ? WordDoubt::likely : WordDoubt::possible;
-    }
-    const auto is_in_doubt = [](const OutcomeWord& word) { return word.doubt != WordDoubt::unlikely; };
-    if (std::ranges::none_of(field.words, is_in_doubt)) return;
-    if (!success.is_null()) field.words.push_back({success});
-    found_.push_back(std::move(field));
-  }
-
-  // The word with which other such operations say that they succeeded; nil if none does.
-  [[nodiscard]] Value stated_success(const std::string& f, const std::string& path) const {
+  // Whether other such operations say in this field that they succeeded, so that a blank may mean the opposite.
+  [[nodiscard]] bool states_success(const std::string& f, const std::string& path) const {
     const auto stated = unread_.layout().successes.find(path);
-    if (stated == unread_.layout().successes.end()) return {};
-    if (const auto own = stated->second.find(f); own != stated->second.end()) return own->second;
-    return context_.is_refusable(f) ? stated->second.begin()->second : Value();
+    return stated != unread_.layout().successes.end() && (stated->second.contains(f) || context_.is_refusable(f));
   }
 
-  // The word of the entry that marks refusals in this field, if there is one.
-  [[nodiscard]] std::optional<std::string> refusal_word(const std::string& f, const std::string& path) const {
+  void weigh_words(const std::string& f, const std::string& path, const std::vector<FieldCell>& cells,
+                   const Evidence& evidence) {
+    const Origin origin = cells.front().origin;
+    const bool is_refusable = context_.is_refusable(f), reads = mapped::may_find_nothing(f);
+    Words words = words_of(f, cells, evidence);
+    const bool varies = words.size() > 1 || (words.size() == 1 && words.begin()->second.size() < cells.size());
+    bool has_failures = false, needs_mark = states_success(f, path);
     for (const mapped::Entry& entry : unread_.layout().mapping.entries) {
-      const bool is_refusal = entry.role == mapped::Role::fail || entry.role == mapped::Role::mismatch;
-      if (is_refusal && entry.path == path && (entry.operation.empty() || entry.operation == f)) return entry.word;
+      if (!is_outcome(entry.role) || entry.path != path || (!entry.operation.empty() && entry.operation != f)) continue;
+      std::erase_if(words, [&](const auto& word) { return mapped::matches(entry.word, word.first); });
+      has_failures |= entry.role == Role::fail || entry.role == Role::mismatch || !is_refusable;
+      needs_mark |= is_refusable && entry.word == "false";
     }
-    return std::nullopt;
-  }
+    const auto unexplained = std::ranges::count_if(words, [](const auto& word) { return !says_failure(word.first); });
+    has_failures |= unexplained < std::ssize(words) && !is_refusable;
 
-  // Whether every word has an entry, except that beside the entry for a refusal one word may remain for the successes.
-  [[nodiscard]] bool is_last_word(const std::string& f, const std::string& path, const WordColumn& column) const {
-    std::vector<Value> left;
-    for (const auto& counted : column.by_word) {
-      const auto names_it = [&](const mapped::Entry& entry) {
-        return is_outcome(entry.role) && entry.path == path && (entry.operation.empty() || entry.operation == f) &&
-               mapped::matches(entry.word, counted.first);
-      };
-      if (std::ranges::none_of(unread_.layout().mapping.entries, names_it)) left.push_back(counted.first);
+    const auto is_in_doubt = [&](const Value& word, std::size_t count) {
+      if (plain_meaning(word)) return says_failure(word);
+      if (is_between(word, 200, 204) || (origin == Origin::answer && word == Value(true))) return false;
+      if (origin == Origin::answer && f == "delete" && word.is_boolean()) return false;
+      // Go fills in a zero where a field does not apply, so a zero on all reads says nothing about the writes.
+      const bool is_filled_in = !reads && is_zero_value(word) && evidence.of_answered_reads.size() == 1;
+      const bool may_be_flag = varies || needs_mark || (is_refusable && word == Value(false));
+      if (evidence.of_answered_reads.contains(word) && !(is_filled_in && may_be_flag)) return false;
+      if (mapped::is_blank(word) && needs_mark) return true;
+      if (has_failures && unexplained == 1 && (origin != Origin::answer || !varies || !word.is_null()))
+        return word == Value(false);
+      if (varies || (is_between(word, 400, 599) && evidence.values.contains(200))) return true;
+      // All operations of this name have the word. It is plausible that a few failed alike, but not that many did.
+      if (mapped::is_blank(word) || word == Value("*") || (count > 3 && !is_refusable)) return false;
+      if (evidence.values.size() > 1 && origin != Origin::answer) return true;
+      return word == Value(false) ||
+             (is_refusable && unread_.columns().at(path).cells.size() < history_.operation_count());
+    };
+    std::vector<OutcomeWord> weighed;
+    for (auto& [value, operations] : words) {
+      OutcomeWord& word = weighed.emplace_back(OutcomeWord{f, path, value, std::move(operations)});
+      const bool has_answer =
+          std::ranges::any_of(word.operations, [&](OperationIndex o) { return is_answered_read(o); });
+      if ((has_answer && !says_failure(value)) || !is_in_doubt(value, word.operations.size())) continue;
+      word.outcome = Role::info;
+      const bool is_unanswered = origin == Origin::answer && mapped::is_blank(value);
+      has_unanswered_changes_ |= is_unanswered && value.is_null();
+      word.may_be_refusal = !reads && plain_meaning(value) != Role::info && (is_refusable || !is_unanswered);
+      // The type ok already says that a write or transaction happened, so only a flag or a plain word can deny it.
+      if (unread_.has_standard_types() && (!is_refusable || f == "txn") && origin != Origin::assumed)
+        word.may_be_refusal &= value.is_boolean() || says_failure(value) || is_between(value, 400, 599);
     }
-    const auto refusal = refusal_word(f, path);
-    if (left.size() != 1 || !refusal) return left.empty();
-    const bool is_third_state = mapped::is_blank(left[0]) && refusal == "false";
-    return !is_third_state && left[0] != Value(false) && !suggests_failure("", left[0]);
+    // A suggested result may be the wrong field, so it is no reason to keep a word from the user.
+    const bool rests_on_suggestion = !places_.result.empty() && !evidence.is_measure && evidence.values.size() > 1;
+    if (rests_on_suggestion || std::ranges::count(weighed, Role::info, &OutcomeWord::outcome) > 0)
+      std::ranges::move(weighed, std::back_inserter(found_));
   }
 
-  [[nodiscard]] bool may_mark_refusals(const std::string& f, const std::string& path, const WordColumn& column,
-                                       const PlainWords& plain) const {
-    const auto is_blank = [](const auto& word) { return mapped::is_blank(word.first); };
-    if (std::ranges::all_of(column.by_word, is_blank)) return column.is_unsettled && refusal_word(f, path) == "false";
-    if (column.is_unsettled) return column.by_word.size() > 1 || !column.by_word.contains(true);
-    const auto is_failure = [&](const auto& word) { return suggests_failure(path, word.first); };
-    if (std::ranges::any_of(column.by_word, is_failure)) return true;
-    // Plain writes are not refused, so what they have in the same way means something else.
-    const auto is_shared = [&](const auto& word) {
-      return !mapped::is_word(word.first) || plain.of_writes.contains(word.first) || plain.of_writes.contains("*");
-    };
-    if (names_circumstance(path) || (plain.varies_among_writes && std::ranges::all_of(column.by_word, is_shared)))
-      return false;
-    if (column.is_data && column.is_result) return !column.has_numbers;
-    if (column.has_only_counts()) return false;
-    if (column.by_word.size() > 1 || column.is_data) return column.by_word.size() > 1;
-    // Of a field that is the same on all operations, only the name and the word tell anything.
-    const Value& word = column.by_word.begin()->first;
-    if (word == Value(false)) return !name_has_part(path, {"retr", "time"});
-    if (word == Value(true) && (!context_.is_violation || column.is_result)) return false;
-    return word != Value(1) && !plain.of_writes.contains(word);
+  // Adds the operation to a word that has a default meaning. Returns false if its field has too many words already.
+  bool add_default(OperationIndex o, const std::string& path, const Value& word, Role outcome,
+                   std::size_t most = most_words) {
+    const std::string& f = function_of(history_, o);
+    auto& positions = defaults_[{f, path}];
+    if (positions.size() >= most && !positions.contains(word)) return false;
+    const auto [position, is_new] = positions.try_emplace(word, found_.size());
+    if (is_new) found_.push_back({.f = f, .path = path, .value = word, .outcome = outcome, .has_default = true});
+    found_[position->second].operations.push_back(o);
+    return true;
   }
 
-  // Whether the word may mark operations that got an error or no answer.
-  static bool may_mark_lost_answer(const std::string& path, const WordColumn& column, const Value& word,
-                                   const PlainWords& plain) {
-    // Reads may have a field only because Go fills it in.
-    const bool is_filled_in = is_zero_value(word) && plain.of_reads.size() == 1 && column.by_word.size() > 1;
-    if (plain.of_answered_reads.contains(word) && !is_filled_in) return false;
-    if (suggests_failure(path, word)) return !name_has_part(path, {"swapped"});
-    if (names_circumstance(path) || !plain.varies) return false;
-    if (column.is_result) return !column.is_data && !mapped::is_blank(word);
-    if (column.is_data) return !column.has_numbers && column.by_word.size() > 1 && !mapped::is_blank(word);
-    if (name_has_part(path, {"code", "stat", "res", "repl"})) return true;
-    // The reads that got their answer show the word for success, and some writes must have it too.
-    const auto is_on_writes = [&](const Value& success) { return plain.of_writes.contains(success); };
-    const std::set<Value>& successes = plain.of_answered_reads;
-    if (!plain.of_writes.empty() && !std::ranges::all_of(successes, is_zero_value))
-      return successes.size() == 1 && std::ranges::all_of(successes, is_on_writes);
-    const auto is_code = [](const auto& other) {
-      return !other.first.is_integer() || other.first.as_integer() <= 1 || other.first.as_integer() >= 200;
-    };
-    return (successes.contains(0) && is_on_writes(0)) || std::ranges::all_of(column.by_word, is_code);
+  // A result that no operation wrote may stand for an error or a missing key. Nil may stand for a lost answer, which is
+  // always worth a line in a proposal, and is in doubt if some changes lack their result too.
+  void weigh_result(OperationIndex o) {
+    const std::string& f = function_of(history_, o);
+    const Value result = places_.value_of(unread_, o);
+    if (!result.is_null() && (written_.contains(result) || (result == Value("") && f == "get"))) return;
+    const bool is_argument =
+        unread_.has_records() && !result.is_null() && result == history_.value(history_.invoked(o));
+    const std::string path =
+        places_.result.empty() ? unread_.path_of(is_argument ? Role::value : Role::result, f) : places_.result;
+    if (result.is_null()) {
+      if (!unread_.layout().mapping.tells(Role::absent))
+        add_default(o, path, result, has_unanswered_changes_ ? Role::info : Role::ok);
+    } else if (context_.model.empty() || mapped::is_listed(" register cas-register kv ", context_.model)) {
+      if (says_failure(result) || is_missing_marker(result))
+        add_default(o, result.is_map() ? "" : path, result, says_failure(result) ? Role::info : Role::absent);
+    }
+  }
+
+  // A status such as false does not say that the operation had no effect. A text that only failures have may tell.
+  void weigh_failure(OperationIndex o) {
+    const Value& assumed = history_.extra(history_.completed(o)).get(mapped::assumed_outcome);
+    const bool is_assumed = history_.outcome(o) == Outcome::fail && assumed.is_map();
+    for (const auto& [path, column] : unread_.columns()) {
+      const Value word = column.at(o);
+      if (!mapped::is_word(word) || mapped::is_blank(word) || !assumed.get(path).is_null()) continue;
+      const auto [is_reason, is_new] = reasons_.try_emplace(path);
+      if (is_new) {
+        is_reason->second = std::ranges::all_of(column.cells, [&](const FieldCell& cell) {
+          return history_.outcome(cell.operation) != Outcome::ok || mapped::is_blank(cell.value);
+        });
+      }
+      const bool may_be_absent = mapped::is_read(function_of(history_, o)) && !mapped::missing_key_text(word).empty();
+      if ((may_be_absent || (is_assumed && is_reason->second)) && add_default(o, path, word, Role::info)) return;
+    }
+    // A file that marks unknown outcomes in another way shows that its failures are certain.
+    const Value& error = history_.operation_extra(o, "error");
+    if (!is_assumed || is_failed_precondition(error) || (has_unknown_outcomes_ && !proves_nothing(error))) return;
+    if (!mapped::is_word(error) || !add_default(o, "", error, Role::info))
+      add_default(o, "", assumed.as_map().front().second, Role::info, SIZE_MAX);
   }
 
   const FileFields& unread_;
   const History& history_;
+  const Places& places_;
   const OutcomeContext& context_;
-  std::vector<bool> has_result_;  // by operation: it is a read that returned a value
-  std::unordered_set<Value> written_;
-  bool has_unknown_outcomes_ = false;
-  std::map<std::string, Successes> successes_;  // These three are by the name of the operation.
-  std::map<std::string, OperationsByWord> markers_, error_results_;
-  std::map<std::pair<std::string, std::string>, OperationsByWord> failures_;  // by operation and path
-  std::map<std::string, PlainWords> plain_words_;                             // by path
-  std::vector<OutcomeField> found_;
+  std::unordered_set<Value> written_{context_.initial};
+  std::map<std::string, std::vector<OperationIndex>> successes_;  // by the name of the operation
+  std::map<std::string, bool> reasons_;                           // by path: only failures have a value there
+  bool has_unknown_outcomes_ = false, has_unanswered_changes_ = false;
+  std::vector<OutcomeWord> found_;
+  std::map<std::pair<std::string, std::string>, std::map<Value, std::size_t>> defaults_;  // positions in found_
 };
 
 }  // namespace
 
-std::string OutcomeField::entry(std::string_view outcome, const OutcomeWord& word) const {
-  const std::string place = path.empty() ? "" : "." + mapped::quoted_word(path);
-  return fmt::format("{}.{}{}={}", escape_controls(f), outcome, place,
-                     mapped::quoted_word(mapped::word_of(word.value)));
+std::string OutcomeWord::entry(std::string_view meaning) const {
+  const std::string place = path.empty() || meaning == "absent" ? "" : "." + mapped::quoted_word(path);
+  return fmt::format("{}.{}{}={}", escape_controls(f), meaning, place, mapped::quoted_word(mapped::word_of(value)));
 }
 
 bool OutcomeContext::is_refusable(const std::string& f) const {
@@ -398,8 +284,8 @@ bool OutcomeContext::is_refusable(const std::string& f) const {
          (has_capacity && !mapped::may_find_nothing(f));
 }
 
-std::vector<OutcomeField> doubtful_outcomes(const FileFields& unread, const OutcomeContext& context) {
-  return OutcomeSurvey(unread, context).run();
+std::vector<OutcomeWord> outcome_words(const FileFields& unread, const Places& places, const OutcomeContext& context) {
+  return OutcomeSurvey(unread, places, context).run();
 }
 
 }  // namespace faultline::cli

@@ -1,51 +1,38 @@
 // The words of a file that may give operations another outcome than the one they were read with.
+//
+// Any word may do so, unless there is evidence that it means success: it says so, as "OK" does; a read that returned a
+// value has it too; or it is the only word that is left for the successes.
 #pragma once
 
 #include "misplaced.hpp"
 
 namespace faultline::cli {
 
+// The operations of one name that have one word in one field.
 struct OutcomeWord {
-  // How likely the word is to mean another outcome.
-  enum class Doubt : std::uint8_t { unlikely, possible, likely };
-
-  Value value;  // "*" stands for any text of a field that has many.
-  std::vector<OperationIndex> operations = {};
-  Doubt doubt = Doubt::unlikely;
-};
-
-// The words of one field in the operations with one name. At least one of them is in doubt.
-struct OutcomeField {
-  enum class Kind : std::uint8_t {
-    unread,      // No entry speaks of the field, and the operations count as successes.
-    unsettled,   // Entries or defaults speak of its other words, and the operations count as successes.
-    failure,     // The statuses and errors of operations that are assumed to have had no effect.
-    missing_key  // The results of reads, which count as values.
-  };
-
-  Kind kind = Kind::unread;
   std::string f;
-  std::string path;  // It is empty where an entry needs none.
-  std::vector<OutcomeWord> words = {};
-  bool may_be_refusal = false;  // If so, the field can overturn a pass too.
+  std::string path;  // It is empty for a status or error, whose entry needs none.
+  Value value;       // "*" stands for the values of a field that has many.
+  std::vector<OperationIndex> operations = {};
+  mapped::Role outcome = mapped::Role::ok;  // The most lenient plausible meaning: info, absent, or ok if not in doubt.
+  bool may_be_refusal = false;              // If so, the word can overturn a pass too.
+  bool has_default = false;                 // A complete mapping settles the word without naming it.
 
-  // The entry that gives a word this outcome: "cas.fail.applied=false".
-  [[nodiscard]] std::string entry(std::string_view outcome, const OutcomeWord& word) const;
+  // The entry that gives the word this meaning: "cas.fail.applied=false".
+  [[nodiscard]] std::string entry(std::string_view meaning) const;
 };
 
 struct OutcomeContext {
   std::string model;
-  Places places = {};
   Value initial = {};
   bool has_capacity = false;
   bool checks_answers = false;  // The model, or --returns, gives the results of changes a meaning.
-  bool is_violation = false;
 
   // Whether a correct system may answer the operation with "no".
   [[nodiscard]] bool is_refusable(const std::string& f) const;
 };
 
-// Linear in the history.
-std::vector<OutcomeField> doubtful_outcomes(const FileFields& unread, const OutcomeContext& context);
+// The words in doubt, and the other words of their fields.
+std::vector<OutcomeWord> outcome_words(const FileFields& unread, const Places& places, const OutcomeContext& context);
 
 }  // namespace faultline::cli

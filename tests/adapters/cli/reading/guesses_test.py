@@ -33,9 +33,9 @@ class Guesses(AsAUser):
             self.records(*rows)
             self.expect('faultline check h.jsonl', 64, 'but not with key=' + r'\+'.join(names))
             lines = self.said.split('--fields FILE:')[1].splitlines()
-            choices = [line for line in lines if 'FIELD=' in line]
-            for name, deleted in (('whole', choices[1]), ('former', choices[0])):
-                self.write(name, '\n'.join(line.replace('FIELD=', 'key=') for line in lines if line != deleted))
+            self.assertEqual({line.split('=')[1] for line in lines if 'FIELD=' in line}, {*names, 'key'})
+            self.write('whole', '\n'.join(line.replace('# The values suggest', '') for line in lines if 'FIELD=' not in line))
+            self.write('former', '\n'.join(lines).replace('FIELD=key', 'key=key').replace('FIELD=', 'ignore='))
             self.sh('faultline check h.jsonl --fields whole')
             self.sh('faultline check h.jsonl --fields former', 1)
             alternatives = ','.join(f'key={name}' for name in names)
@@ -61,8 +61,8 @@ class Guesses(AsAUser):
         self.expect('faultline check h.jsonl', 64, 'cas.OUTCOME.result=lost')
         self.sh('faultline check h.jsonl --fields cas.mismatch.result=lost')
 
-    def test_a_field_that_plain_writes_have_too_or_that_cannot_matter_leaves_the_verdict(self):
-        self.records(PUT | {'zone': 'a'}, PUT | {'zone': 'b'}, cas('p', 'q', zone='a'), cas('q', 'p', zone='b'), GET)
+    def test_a_field_that_answered_reads_have_too_or_that_cannot_matter_leaves_the_verdict(self):
+        self.records(PUT | {'zone': 'a'}, PUT | {'zone': 'b'}, cas('p', 'q', zone='a'), cas('q', 'p', zone='b'), GET | {'zone': 'a'}, GET | {'zone': 'b'})
         self.expect('faultline check h.jsonl --quiet', 0, 'not checked: fields: zone')
         self.records(PUT, GET | {'result': 'never'}, cas('p', 'q', won=False))
         self.sh('faultline check h.jsonl', 1)
@@ -83,7 +83,7 @@ class Guesses(AsAUser):
 
     def test_a_violation_stands_beside_fields_that_describe_its_circumstances(self):
         rows = [PUT, GET, PUT | {'value': 'q'}, GET]
-        self.records(*[row | {'key': None, 'id': n, 'tag': f't{n}', 'server': 'aaba'[n], 'attempt': n % 2, 'stale': n == 3} for n, row in enumerate(rows)])
+        self.records(*[row | {'key': None, 'id': n, 'tag': f't{n}', 'server': 'abba'[n], 'attempt': (1, 2, 2, 1)[n], 'stale': n == 3} for n, row in enumerate(rows)])
         self.expect('faultline check h.jsonl', 1, 'stale-read')
 
     def test_a_correct_store_is_not_accused_because_of_where_its_answers_are(self):
@@ -99,6 +99,41 @@ class Guesses(AsAUser):
                             ('FIELD=input.slot', [*nested, GET | {'key': None, 'input': {'slot': 1}, 'result': 6}])):
             self.records(*rows)
             self.expect('faultline check h.jsonl', 64, entry)
+
+    def test_a_refused_write_that_is_read_does_not_pass_whatever_its_status_is_called(self):
+        for name, yes, no in (('zone', 'ok', 'fail'), ('attempt', 0, 3), ('leader', True, False)):
+            self.records(PUT | {name: yes}, PUT | {'value': 'q', name: no}, GET | {'result': 'q', name: yes})
+            self.expect('faultline check h.jsonl', 64, f'put.OUTCOME.{name}={str(no).lower()}')
+            self.sh(f'faultline check h.jsonl --fields fail.{name}={str(no).lower()}', 1)
+
+    def test_a_proposal_fills_in_no_field_and_offers_a_missing_result(self):
+        swaps = [{'op': 'cas', 'a': 'p', 'b': new, 'result': result} for new, result in (('q', False), ('r', None), ('s', True))]
+        self.records({'op': 'put', 'b': 'p'}, GET, *swaps, GET | {'result': None})
+        self.expect('faultline check h.jsonl', 64, 'suggest value=b FIELD=a FIELD=b .*cas.OUTCOME.result=nil.*get.OUTCOME.result=nil')
+
+    def test_a_star_in_a_flag_leaves_the_successes(self):
+        self.records(PUT | {'why': 'OK'}, PUT | {'value': 'q', 'why': 'busy'}, GET | {'why': 'OK'})
+        self.expect("faultline check h.jsonl --fields 'fail.why=*'", 0, '2 succeeded, 1 failed')
+
+    def test_comments_between_json_objects_are_counted_and_keep_the_line_numbers(self):
+        self.events(('invoke', 0, 'read', None), ('ok', 0, 'read', '#1'))
+        self.records(PUT, GET | {'result': '#1'}, name='r.jsonl')
+        for name, (opening, comma, closing) in itertools.product(('h.jsonl', 'r.jsonl'), (('', '', ''), '[,]')):
+            first, second = self.read(name).splitlines()
+            self.write('commented', f'#seed "7\n{opening}{first}{comma}\n  # {{\n{second}{closing}\n# end')
+            self.expect('faultline check commented', 1, r'# are ignored \(3.*"#1" \(line 4\)')
+
+    def test_steps_may_keep_the_colons_of_edn(self):
+        for seen, code in ((':w', 0), ('w', 1)):
+            self.events(*[(kind, 0, ':txn', [step]) for step in ([':w', 1, ':w'], [':r', 1, seen]) for kind in (':invoke', ':ok')])
+            self.sh('faultline check h.jsonl --fields f.txn=:txn', code)
+
+    def test_a_counter_that_lost_an_addition_is_told_its_sum(self):
+        rows = [{'op': 'add', 'value': 4}, {'op': 'add', 'value': 7}, {'op': 'read', 'result': 104, 'final?': True}]
+        self.records(*rows)
+        self.expect('faultline check h.jsonl --model g-counter --initial 100', 1, r'should be 111\.')
+        self.records({'op': 'add', 'value': 20, 'error': 'timeout'}, *rows)
+        self.expect('faultline check h.jsonl --model g-counter --initial 100', 1, 'should be 111, plus any of the indeterminate')
 
     def test_a_failed_read_may_say_in_any_field_that_its_key_is_missing(self):
         self.records(PUT, GET, {'op': 'get', 'status': 'error', 'why': 'no such key'})

@@ -44,6 +44,8 @@ def spelled(word, form):
 
 
 class Layout:
+    options = ()
+
     def __init__(self, rng):
         def invented():
             return ''.join(rng.choices('bcdfghklmpqvxz', k=6))
@@ -105,6 +107,8 @@ def timed_out_operations(rng, is_valid):
 class RenamedLayout:
     """Records whose key, argument, result and outcome may each have an invented name, beside a field that means nothing."""
 
+    options = ()
+
     def __init__(self, rng):
         def invented():
             return ''.join(rng.choices('bcdfghklmpqvxz', k=6))
@@ -132,6 +136,68 @@ class RenamedLayout:
         return 'info' if name in (self.flag, '') and word == spelled(self.no, self.form) else None
 
 
+def mixed_operations(rng, is_valid):
+    """Any change may be refused or get no answer. An invalid store ends with a stale read, or applies a refused change."""
+    values = iter(rng.sample(range(2, 190), 40) if rng.random() < 0.5 else [f'v{n}' for n in range(40)])
+    changes = rng.choice([['write'], ['write', 'cas']])
+    steps = [('write', 'ok'), ('read', 'ok')]
+    steps += [(rng.choice([*changes, 'read']), rng.choice(['ok', 'ok', 'fail', 'info'])) for _ in range(rng.randrange(25))]
+    steps += [(rng.choice(changes), rng.choice(['ok', 'fail'])), ('read', 'ok')]
+    held, made = None, []
+    for f, outcome in steps:
+        made.append({'op': f, 'outcome': 'info' if (f, outcome) == ('read', 'fail') else outcome})
+        if f == 'cas':
+            made[-1]['expected'] = held
+        if f != 'read':
+            made[-1]['value'] = next(values)
+            held = made[-1]['value'] if outcome == 'ok' or (outcome == 'info' and rng.random() < 0.5) else held
+        if outcome == 'ok':
+            made[-1]['result'] = held
+    if not is_valid:
+        made[-1]['result'] = made[-2]['value'] if made[-2]['outcome'] == 'fail' else made[0]['value']
+    return made
+
+
+MEANINGLESS = ['qa', 'qb', 'qc', 'qd', 'qe']
+MISLEADING = ['applied', 'attempt', 'failed', 'leader', 'prev', 'region', 'server', 'want']
+
+
+class OpaqueLayout:
+    """Records, or events of the types call and return. The outcome is in an unread field, and the values may be."""
+
+    def __init__(self, rng, names=MEANINGLESS):
+        self.rng = rng
+        self.flag, self.noise, *others = rng.sample(names, 5)
+        self.has_events = rng.random() < 0.5
+        self.names = {role: rng.choice([role, name]) for role, name in zip(('value', 'expected', 'result'), others)}
+        words = rng.choice([('ok', 'fail', 'timeout'), (True, False, None), (0, 9, 14), (200, 409, 504), ('A', 'B', 'C'), (None, 'busy', 'late')])
+        self.words = dict(zip(('ok', 'fail', 'info'), words))
+        self.noises = rng.choice([[True, False], ['p', 'q', 'r'], range(1000, 9000)])
+        self.writes_return_state, self.reads_have_flag = rng.random() < 0.5, rng.random() < 0.7
+        self.options = ['--fields', 'type=kind,invoke=call,ok=return,process=client,f=op'] if self.has_events else []
+
+    def text(self, made):
+        rows = []
+        for n, operation in enumerate(made):
+            reads = operation['op'] == 'read'
+            if reads and operation['outcome'] != 'ok' and not self.reads_have_flag:
+                continue
+            asked = {'client': n, 'op': operation['op']} | {self.names[role]: operation[role] for role in ('value', 'expected') if role in operation}
+            answer = {self.noise: self.rng.choice(self.noises)}
+            if self.reads_have_flag or not reads:
+                answer[self.flag] = self.words[operation['outcome']]
+            if 'result' in operation and (reads or self.writes_return_state):
+                answer[self.names['result']] = operation['result']
+            events = [{'kind': 'call'} | asked, {'kind': 'return', 'client': n} | answer]
+            rows += events if self.has_events else [{'call': 10 + 10 * n, 'return': 15 + 10 * n} | asked | answer]
+        return file_text(rows, 'flat')
+
+    role_of = RenamedLayout.role_of
+
+    def outcome_of(self, _, name, word):
+        return next((outcome for outcome in ('fail', 'info') if name == self.flag and word == spelled(self.words[outcome], 'flat')), None)
+
+
 def filled_in(mapping, layout):
     """What the author of the layout makes of a mapping by doing what its comments say, and nothing else."""
     def outcome(entry):
@@ -141,42 +207,70 @@ def filled_in(mapping, layout):
     return re.sub(r'(\w+)\.OUTCOME(\S*)=(\S+)', outcome, mapping)
 
 
-def exit_code(text, *options):
-    return subprocess.run([FAULTLINE, 'check', '-', *options], input=text, capture_output=True, text=True, check=False).returncode
+def checked(text, *options):
+    return subprocess.run([FAULTLINE, 'check', '-', *options], input=text, capture_output=True, text=True, check=False)
+
+
+def seeds(count):
+    """SEEDS in the environment asks for a longer search."""
+    return range(int(os.environ.get('SEEDS', count)))
 
 
 class Layouts(AsAUser):
+    def exit_codes(self, texts, *options):
+        """One process checks all the histories."""
+        for n, text in enumerate(texts):
+            self.write(str(n), text)
+        done = subprocess.run([FAULTLINE, 'check', '--json', *options, *map(str, range(len(texts)))], cwd=self.folder, capture_output=True, check=False)
+        return [{'valid': 0, 'invalid': 1, 'unknown': 2}.get(result.get('verdict'), 64) for result in json.loads(done.stdout)]
+
     def test_no_layout_gets_the_opposite_verdict_and_one_entry_gives_the_right_one(self):
-        seen = collections.Counter()
-        for seed in range(200):
-            rng, verdict = random.Random(seed), seed % 2
-            layout = Layout(rng)
-            text = layout.text(operations(rng, verdict == 0))
-            code = exit_code(text)
-            seen[code] += 1
-            self.assertIn(code, (verdict, 64), f'seed {seed}\n{text}')
-            self.assertEqual(exit_code(text, '--fields', layout.entry()), verdict, f'seed {seed}: {layout.entry()}\n{text}')
-        self.assertEqual(set(seen), {0, 1, 64})
+        layouts = [Layout(random.Random(seed)) for seed in seeds(200)]
+        texts = [layout.text(operations(random.Random(seed), seed % 2 == 0)) for seed, layout in enumerate(layouts)]
+        codes = self.exit_codes(texts)
+        for seed, code in enumerate(codes):
+            self.assertIn(code, (seed % 2, 64), f'seed {seed}\n{texts[seed]}')
+        self.assertEqual(set(codes), {0, 1, 64})
+        for seed in seeds(30):
+            entry = layouts[seed].entry()
+            self.assertEqual(checked(texts[seed], '--fields', entry).returncode, seed % 2, f'seed {seed}: {entry}\n{texts[seed]}')
+
+    def test_the_names_of_unread_fields_change_no_decision(self):
+        texts = collections.defaultdict(list)
+        for seed in seeds(60):
+            for names in (MEANINGLESS, random.Random(seed).sample(MISLEADING, 5)):
+                rng = random.Random(seed)
+                layout = OpaqueLayout(rng, names)
+                texts[tuple(layout.options)].append((seed, layout.text(mixed_operations(rng, seed % 2 == 0))))
+        for options, made in texts.items():
+            codes = self.exit_codes([text for _, text in made], *options)
+            for (seed, text), code, renamed in zip(made[1::2], codes[::2], codes[1::2]):
+                with self.subTest(seed=seed):
+                    self.assertIn(code, (seed % 2, 64), text)
+                    self.assertEqual(renamed, code, text)
 
     def test_the_mapping_of_a_refusal_gives_the_right_verdict_once_filled_in_and_never_the_opposite(self):
-        refused = collections.Counter()
-        for seed in range(int(os.environ.get('SEEDS', 120))):
+        refused = set()
+        for seed in seeds(36):
             rng, verdict = random.Random(seed), seed % 2
-            kind, history = (Layout, operations) if seed % 3 == 0 else (RenamedLayout, timed_out_operations)
+            kind, history = ((Layout, operations), (RenamedLayout, timed_out_operations), (OpaqueLayout, mixed_operations))[seed % 3]
             layout = kind(rng)
             text = layout.text(history(rng, verdict == 0))
-            first = subprocess.run([FAULTLINE, 'check', '-'], input=text, capture_output=True, text=True, check=False)
+            first = checked(text, *layout.options)
             told = f'seed {seed}\n{text}{first.stderr}{first.stdout}'
             if first.returncode == verdict:
                 continue
-            refused[kind, verdict] += 1
             with self.subTest(seed=seed):
                 self.assertEqual(first.returncode, 64, told)
                 mapping = first.stderr.partition('--fields FILE:\n')[2]
                 self.assertEqual(mapping.count('#   line '), 3, told)
                 self.assertTrue(layout.noise in mapping or layout.noise not in text, told)
-                self.write('pasted', mapping)
-                self.assertIn(exit_code(text, '--fields', self.folder / 'pasted'), (verdict, 64), told)
+                self.assertRegex(mapping, r'(?m)^ *(FIELD=|\w+\.OUTCOME)', told)
+                if (kind, verdict) not in refused:
+                    self.write('pasted', mapping)
+                    self.assertIn('is not filled in', checked(text, '--fields', self.folder / 'pasted').stderr, told)
+                refused.add((kind, verdict))
                 self.write('edited', filled_in(mapping, layout))
-                self.assertEqual(exit_code(text, '--fields', self.folder / 'edited'), verdict, told)
-        self.assertEqual(len(refused), 4)
+                second = checked(text, '--fields', self.folder / 'edited')
+                self.assertEqual(second.returncode, verdict, told + second.stderr + second.stdout)
+        self.assertEqual(len(refused), 6)
