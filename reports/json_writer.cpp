@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cmath>
 
 namespace faultline::reports {
@@ -51,7 +52,12 @@ std::string ascii_escape(char c) {
 // Of text that is JSON already only what may harm a terminal is escaped.
 std::string escaped(std::string_view bytes, bool is_json) {
   std::string out;
+  const auto is_plain = [](char c) { return c >= ' ' && c <= '~' && c != '\\' && c != '"'; };
   while (!bytes.empty()) {
+    const std::string_view plain(bytes.begin(), std::find_if_not(bytes.begin(), bytes.end(), is_plain));
+    out += plain;
+    bytes.remove_prefix(plain.size());
+    if (bytes.empty()) break;
     const char c = bytes.front();
     if (static_cast<unsigned char>(c) < 0x80) {
       out += is_json ? std::string(1, c) : ascii_escape(c);

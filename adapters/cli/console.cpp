@@ -81,7 +81,10 @@ void put_verbatim(std::FILE* stream, std::string_view text) {
 }
 
 // Any text may quote a server's log.
-void put(std::FILE* stream, std::string_view text) { put_verbatim(stream, without_commands(text)); }
+void put(std::FILE* stream, std::string_view text) {
+  if (text.find("::") == text.npos && text.find("##") == text.npos) return put_verbatim(stream, text);
+  put_verbatim(stream, without_commands(text));
+}
 
 }  // namespace
 

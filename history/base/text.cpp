@@ -48,7 +48,12 @@ std::string printed(const char* format, Arguments... arguments) {
 std::string escape_controls(std::string_view bytes, char quote) {
   std::string out;
   out.reserve(bytes.size());
+  const auto is_plain = [quote](char c) { return c >= ' ' && c <= '~' && c != '\\' && c != quote; };
   while (!bytes.empty()) {
+    const std::string_view plain(bytes.begin(), std::find_if_not(bytes.begin(), bytes.end(), is_plain));
+    out += plain;
+    bytes.remove_prefix(plain.size());
+    if (bytes.empty()) break;
     const Decoded c = decode_utf8(bytes);
     const std::string_view raw = bytes.substr(0, std::max<std::size_t>(c.length, 1));
     bytes.remove_prefix(raw.size());
