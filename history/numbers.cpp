@@ -15,12 +15,12 @@ namespace faultline {
 Value integer_from_digits(std::string_view digits) {
   FL_ASSERT(!digits.empty());
   const bool negative = digits.front() == '-';
-  if (negative || digits.front() == '+') digits.remove_prefix(1);
-  while (digits.size() > 1 && digits.front() == '0') digits.remove_prefix(1);
-  const std::string canonical = (negative && digits != "0" ? "-" : "") + std::string(digits);
+  if (digits.front() == '+') digits.remove_prefix(1);
   std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(canonical.data(), canonical.data() + canonical.size(), number);
-  if (error == std::errc{}) return Value(number);
+  if (std::from_chars(digits.data(), digits.data() + digits.size(), number).ec == std::errc{}) return Value(number);
+  if (negative) digits.remove_prefix(1);
+  while (digits.size() > 1 && digits.front() == '0') digits.remove_prefix(1);
+  const std::string canonical = (negative ? "-" : "") + std::string(digits);
   return Value::tagged("bigint", Value::string(canonical));
 }
 

@@ -4,6 +4,8 @@
 #include <array>
 #include <optional>
 
+#include "byte_set.hpp"
+
 namespace faultline {
 
 namespace {
@@ -49,10 +51,8 @@ Blank blank_of(std::string_view character) {
   return std::find(wide.begin(), wide.end(), character) != wide.end() ? Blank::wide : Blank::none;
 }
 
-bool may_begin_blank(char c) {
-  const auto byte = static_cast<unsigned char>(c);
-  return byte == 0xc2 || (byte >= 0xe1 && byte <= 0xe3) || byte == 0xef;
-}
+constexpr std::string_view first_bytes_of_blanks = "\xc2\xe1\xe2\xe3\xef";
+constexpr ByteSet blank_starts(first_bytes_of_blanks);
 
 class Cleaner {
  public:
@@ -71,7 +71,7 @@ class Cleaner {
   bool step() {
     const char c = text_[at_];
     if (c == escape && (!quoted_ || quoting_ == Quoting::json)) return take_escape();
-    if (!quoted_ && !comment_ && may_begin_blank(c)) return take_blank();
+    if (!quoted_ && !comment_ && blank_starts.contains(c)) return take_blank();
     if (c == '\n') {
       comment_ = false;
       quoted_ = quoted_ && (quoting_ == Quoting::edn || quoting_ == Quoting::table);
@@ -145,10 +145,10 @@ std::string cleaned(std::string_view text, Quoting quoting) {
   return copy;
 }
 
+// Six passes of memchr, which compares many bytes at once, are much faster than one pass byte by byte.
 bool may_need_cleaning(std::string_view text) {
-  unsigned any = 0;  // without a branch, so that many bytes are compared at once
-  for (const char c : text) any |= static_cast<unsigned>(c == escape) | static_cast<unsigned>(may_begin_blank(c));
-  return any != 0;
+  if (text.find(escape) != std::string_view::npos) return true;
+  return std::ranges::any_of(first_bytes_of_blanks, [text](char c) { return text.find(c) != std::string_view::npos; });
 }
 
 }  // namespace faultline

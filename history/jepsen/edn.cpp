@@ -9,6 +9,7 @@
 #include <numeric>
 
 #include "bytes/unicode.hpp"
+#include "edn_bytes.hpp"
 #include "json/json.hpp"
 #include "numbers.hpp"
 #include "words.hpp"
@@ -16,14 +17,6 @@
 namespace faultline {
 
 namespace {
-
-bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r' || c == ',' || c == '\f' || c == '\v'; }
-
-// May stand in a symbol, keyword or number.
-bool is_constituent(char c) {
-  return static_cast<unsigned char>(c) > 0x20 && c != 0x7f &&
-         std::string_view("\",;()[]{}\\^@`~").find(c) == std::string_view::npos;
-}
 
 char closing_of(char bracket) { return bracket == '(' ? ')' : bracket == '[' ? ']' : '}'; }
 
@@ -121,13 +114,14 @@ std::nullopt_t EdnParser::complain(std::string_view expected) {
 
 std::string_view EdnParser::token() {
   const std::size_t start = at_;
-  while (!ended() && is_constituent(text_[at_])) ++at_;
+  at_ = edn_delimiters.find(text_, at_);
+  if (at_ == text_.size()) reached_end_ = true;
   return text_.substr(start, at_ - start);
 }
 
 bool EdnParser::skip_blanks(std::size_t depth) {
   for (;;) {
-    while (!ended() && is_blank(text_[at_])) ++at_;
+    at_ = edn_whitespace.skip(text_, at_);
     if (peek() == ';') {
       while (!ended() && text_[at_] != '\n') ++at_;
     } else if (peek() == '#' && at_ + 1 < text_.size() && text_[at_ + 1] == '_') {
@@ -323,11 +317,20 @@ bool EdnParser::escape(std::string& out) {
 }
 
 std::optional<Value> EdnParser::string() {
+  static constexpr ByteSet quote_or_escape("\"\\");
   ++at_;
+  // Most strings have no escapes, and need no buffer.
+  if (const std::size_t end = text_.find('"', at_); end != std::string_view::npos) {
+    const std::string_view content = text_.substr(at_, end - at_);
+    if (content.find('\\') == std::string_view::npos) {
+      at_ = end + 1;
+      return Value::string(content);
+    }
+  }
   open('"');
   std::string text;
   for (;;) {
-    const std::size_t stop = std::min(text_.find_first_of("\"\\", at_), text_.size());
+    const std::size_t stop = quote_or_escape.find(text_, at_);
     text += text_.substr(at_, stop - at_);
     at_ = stop;
     if (take('"')) {
@@ -352,7 +355,7 @@ std::optional<Value> EdnParser::character() {
   if (length == 0) return refuse();
   const std::string_view first = text_.substr(at_, length);
   at_ += length;
-  while (!ended() && is_constituent(text_[at_])) ++at_;
+  token();
   const std::string_view name = text_.substr(start + 1, at_ - start - 1);
   if (name == first) return Value::tagged("char", first);
   for (const auto& [word, c] : names) {

@@ -8,6 +8,7 @@
 #include "bytes/clean.hpp"
 #include "bytes/unicode.hpp"
 #include "edn.hpp"
+#include "edn_bytes.hpp"
 #include "numbers.hpp"
 #include "words.hpp"
 
@@ -27,10 +28,9 @@ bool reads_as(std::string_view text, const Value& value) {
 }
 
 bool is_plain_token(std::string_view text) {
-  return !text.empty() && is_utf8(text) && stays(text) && std::all_of(text.begin(), text.end(), [](char c) {
-    return static_cast<unsigned char>(c) > 0x20 && c != 0x7f &&
-           std::string_view("\",;()[]{}\\^@`~").find(c) == std::string_view::npos;
-  });
+  if (text.empty() || edn_delimiters.find(text) != text.size()) return false;
+  const bool is_ascii = std::ranges::all_of(text, [](char c) { return static_cast<unsigned char>(c) < 0x80; });
+  return is_ascii || (is_utf8(text) && stays(text));
 }
 
 void append_edn_string(std::string& out, std::string_view text) {

@@ -284,9 +284,11 @@ class EventFile {
   }
 
   void consume(std::string_view taken) {
-    line_ += newlines(taken);
-    const std::size_t newline = taken.rfind('\n');
-    skipped_of_line_ = newline == std::string_view::npos ? skipped_of_line_ + taken.size() : taken.size() - newline - 1;
+    skipped_of_line_ += taken.size();
+    for (std::size_t at = taken.find('\n'); at != std::string_view::npos; at = taken.find('\n', at + 1)) {
+      ++line_;
+      skipped_of_line_ = taken.size() - at - 1;
+    }
     input_.consume(taken.size());
   }
 

@@ -7,6 +7,7 @@
 #include <charconv>
 #include <variant>
 
+#include "bytes/byte_set.hpp"
 #include "edn.hpp"
 #include "numbers.hpp"
 #include "readers.hpp"
@@ -17,6 +18,9 @@ namespace faultline {
 namespace {
 
 constexpr std::string_view blanks = " \t";
+constexpr ByteSet space_or_tab(blanks);
+constexpr ByteSet tab_only("\t");
+constexpr ByteSet digit_or_point("0123456789.");
 
 std::string_view without_return(std::string_view line) {
   return line.ends_with('\r') ? line.substr(0, line.size() - 1) : line;
@@ -24,20 +28,19 @@ std::string_view without_return(std::string_view line) {
 
 // What follows blanks, of which there must be some; nullopt if there are none.
 std::optional<std::string_view> after_blanks(std::string_view text) {
-  const std::size_t start = std::min(text.find_first_not_of(blanks), text.size());
+  const std::size_t start = space_or_tab.skip(text);
   if (start == 0) return std::nullopt;
   return text.substr(start);
 }
 
-std::string_view first_word(std::string_view text) { return text.substr(0, text.find_first_of(blanks)); }
+std::string_view first_word(std::string_view text) { return text.substr(0, space_or_tab.find(text)); }
 
 // A number, a keyword or quoted text.
 bool is_process_word(std::string_view word) {
   if (word.starts_with(':')) return word.size() > 1;
   if (word.starts_with('"')) return word.size() > 2 && word.ends_with('"');
   if (word.starts_with('-')) word.remove_prefix(1);
-  return !word.empty() && word.front() >= '0' && word.front() <= '9' &&
-         word.find_first_not_of("0123456789.") == std::string_view::npos;
+  return !word.empty() && word.front() >= '0' && word.front() <= '9' && digit_or_point.skip(word) == word.size();
 }
 
 bool starts_like_an_event(std::string_view content) {
@@ -51,7 +54,7 @@ bool starts_like_an_event(std::string_view content) {
 class EventLine {
  public:
   EventLine(std::string_view line, std::size_t start, std::string_view separators)
-      : line_(line), at_(start), separators_(separators) {}
+      : line_(line), at_(start), is_padded_(separators == blanks) {}
 
   [[nodiscard]] const Complaint& complaint() const { return complaint_; }
   [[nodiscard]] RawEvent& raw() { return raw_; }
@@ -82,9 +85,11 @@ class EventLine {
 
   bool separator(std::string_view what) {
     const std::size_t start = at_;
-    while (at_ < line_.size() && separators_.find(line_[at_]) != std::string_view::npos &&
-           (separators_.size() > 1 || at_ == start))
+    if (is_padded_) {
+      at_ = space_or_tab.skip(line_, at_);
+    } else if (rest().starts_with('\t')) {
       ++at_;
+    }
     return at_ > start || refuse(start, fmt::format("expected {}, found {}", what, found(line_.substr(start))));
   }
 
@@ -97,7 +102,7 @@ class EventLine {
  private:
   std::string_view word() {
     const std::size_t start = at_;
-    at_ = std::min(line_.find_first_of(separators_, at_), line_.size());
+    at_ = (is_padded_ ? space_or_tab : tab_only).find(line_, at_);
     return line_.substr(start, at_ - start);
   }
 
@@ -143,7 +148,7 @@ class EventLine {
 
   std::string_view line_;
   std::size_t at_ = 0;
-  std::string_view separators_;
+  bool is_padded_;  // Any run of spaces and tabs separates two fields. Otherwise exactly one tab does.
   RawEvent raw_;
   Complaint complaint_;
 };
@@ -169,7 +174,7 @@ bool read_log_event(EventLine& event, std::uint32_t line_number) {
   error.remove_prefix(std::min(error.find_first_not_of(blanks), error.size()));
   const bool ended = out.type == EventType::fail || out.type == EventType::info;
   event.raw().may_be_error = ended && error.empty() && value->is_keyword();
-  out.value = *value;
+  out.value = std::move(*value);
   if (error.empty()) return true;
   if (const Value parsed = log_error(error); !parsed.is_null()) out = out.with("error", parsed);
   return true;

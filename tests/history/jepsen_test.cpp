@@ -33,6 +33,21 @@ TEST(Edn, ReadsEveryKindOfForm) {
   EXPECT_EQ(edn("{}"), Value::map({}));
 }
 
+TEST(Edn, AStringEndsAtItsFirstUnescapedQuote) {
+  EXPECT_EQ(edn(R"(["" "a" "b\"c" "d\\" "e"])"), Value::list({"", "a", "b\"c", "d\\", "e"}));
+  EXPECT_TRUE(holds(edn_error(R"("a\")"), "to close the string"));
+  EXPECT_TRUE(holds(edn_error(R"("a)"), "to close the string"));
+}
+
+TEST(Edn, OnlyPrintableCharactersThatAreNoSyntaxContinueAKeyword) {
+  for (int code = 1; code < 128; ++code) {
+    const std::string name = {'a', static_cast<char>(code), 'b'};
+    const bool continues = code > ' ' && code <= '~' && name.find_first_of("\",;()[]{}\\^@`~") == std::string::npos;
+    const auto parsed = parse_edn(":" + name);
+    EXPECT_EQ(parsed.ok() && parsed.value() == Value::keyword(name), continues) << code;
+  }
+}
+
 TEST(Edn, NumbersAreTypedAndExact) {
   EXPECT_EQ(edn("+7"), Value(7));
   EXPECT_EQ(edn("-0"), Value(0));
