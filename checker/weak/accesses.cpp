@@ -43,6 +43,7 @@ class AccessReader {
         bases_[{place.first, place.second.as_text()}] = id;
     }
     for (const auto& [place, id] : appends_.empty() ? Versions() : versions_) {
+      if (read_.is_ambiguous) break;  // No level can be decided then.
       if (!readers_.contains(id) || !place.second.is_string()) continue;
       options_.consistency == "eventual" ? compose(place.first, place.second.as_text())
                                          : divide(place.first, place.second.as_text(), readers_.at(id));
