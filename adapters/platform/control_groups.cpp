@@ -21,7 +21,7 @@ std::vector<Mount> mounts(const std::filesystem::path& mountinfo, const std::str
   std::vector<Mount> found;
   std::ifstream file(mountinfo);
   for (std::string line; std::getline(file, line);) {
-    const std::size_t dash = line.find(" - ");
+    const std::size_t dash = line.find(" - cgroup");
     if (dash == std::string::npos) continue;
     std::string skipped;
     std::string type;
