@@ -79,7 +79,14 @@ std::vector<Finding> observed_in(const History& history, const Verdict& verdict,
 struct Checked {
   int exit = 0;
   std::string json;
+  bool lacks_times = false;
 };
+
+// The last operation is asked, because --initial may have put writes of its own before the first.
+bool lacks_times(const History& history) {
+  const auto count = static_cast<OperationIndex>(history.operation_count());
+  return count > 0 && history.time(history.invoked(count - 1)) == no_time;
+}
 
 // What is said where the machine gives no memory even for that much.
 Checked without_memory(const std::string& path, const Settings& settings, Console& console) {
@@ -162,14 +169,14 @@ Result<Checked> check_one(std::vector<std::string> paths, const Settings& settin
     input.model_options = meaning_of_native(settings, read.format);
   describe_tool(input);
   write_requested(settings, input, judgement.certificate, console);
-  const std::string json = render_verdict_json(input);
+  const std::string json = console.json() ? render_verdict_json(input) : "";
   if (console.json()) {
     annotate(input, console);
   } else {
     print_result(input, console);
   }
   if (settings.flag("open") && !input.report_path.empty()) open_in_browser(settings.text("report"), console);
-  return Checked{exit_code(input), json};
+  return Checked{exit_code(input), json, lacks_times(read.history)};
 }
 
 // Each client may have recorded a file of its own.
@@ -210,6 +217,7 @@ int check_command(const Settings& settings, Console& console) {
   }
   int exit = 0;
   std::string objects;
+  bool may_be_parts = histories.size() > 1;
   for (const std::vector<std::string>& paths : histories) {
     const std::string& path = paths.front();
     if (interrupts() > 0) break;
@@ -225,8 +233,10 @@ int check_command(const Settings& settings, Console& console) {
     }
     objects += (objects.empty() ? "" : ",\n") + checked.value().json;
     exit = worse(exit, checked.value().exit);
+    // The parts of a history are merged by their timestamps.
+    if (checked.value().lacks_times && settings.text("order") != "lines") may_be_parts = false;
   }
-  if (histories.size() > 1 && exit == invalid_exit && !console.json() && pass_together(settings))
+  if (may_be_parts && exit == invalid_exit && !console.json() && pass_together(settings))
     console.result("hint: as one history these files pass; if they are parts of one, pass --together\n");
   if (interrupts() > 0) exit = worse(exit, interrupted_exit);  // the histories that are left were not judged
   if (console.json()) console.result(histories.size() == 1 ? objects + "\n" : "[" + objects + "]\n");

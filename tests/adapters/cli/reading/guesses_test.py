@@ -201,6 +201,12 @@ class Guesses(AsAUser):
         self.expect('faultline check h.csv', 64, 'by their positions')
         self.expect('faultline check h.csv --fields call=1,duration=2,process=3,f=4,key=5,value=6', 1, '3 succeeded')
 
+    def test_files_without_times_are_suggested_as_one_history_only_in_the_order_of_lines(self):
+        self.write('a.txt', '0\t:invoke\t:write\t1\n0\t:ok\t:write\t1\n')
+        self.write('b.txt', '1\t:invoke\t:read\tnil\n1\t:ok\t:read\t1\n')
+        self.assertNotIn('pass --together', self.sh('faultline check a.txt b.txt --model register', 1))
+        self.expect('faultline check a.txt b.txt --model register --order lines', 1, 'pass --together')
+
     def test_a_certificate_of_several_files_carries_their_mapping(self):
         self.records({'op': 'S', 'value': 'p'}, name='a.jsonl')
         self.records(GET | {'call': 30, 'return': 40}, name='b.jsonl')
