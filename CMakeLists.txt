@@ -41,8 +41,9 @@ if(FAULTLINE_PARTS STREQUAL "all")
   endif()
 endif()
 
-# Where checks and simulations spend their time; see faultline_link_first.
-set(FAULTLINE_FAST_ROOMS raft_core raft_kv raft_storage raft_host raft_gateway simulator raft_sim history checker workloads etcd_codec)
+# Where checks and simulations spend their time; see faultline_link_first and .cmake/FaultlineFast.cmake.
+set(FAULTLINE_FAST_ROOMS raft_core raft_kv raft_storage raft_host raft_gateway simulator raft_sim history checker workloads etcd_codec
+                         base protocols)
 
 # Inside another project only what that links is built.
 set(on_demand "")

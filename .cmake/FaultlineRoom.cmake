@@ -19,6 +19,7 @@ include(CMakePackageConfigHelpers)
 
 get_filename_component(FAULTLINE_ROOT "${CMAKE_CURRENT_LIST_DIR}" DIRECTORY)
 include(FaultlineCompile)
+include(FaultlineFast)
 set_property(GLOBAL PROPERTY FAULTLINE_EXPORTED "")
 
 # The level in the table above, for the arguments of the faultline_room() that calls this.
@@ -75,6 +76,7 @@ function(faultline_room name)
     set(split BY_DIRECTORY)
   endif()
   faultline_batch(${target} "${dir}" ${split} APART ${ROOM_APART})
+  faultline_fast_room(${name})
   set_target_properties(${target} PROPERTIES EXPORT_NAME ${name})
   add_library(faultline::${name} ALIAS ${target})
   target_include_directories(${target} PUBLIC "$<BUILD_INTERFACE:${dir}>" "$<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>")

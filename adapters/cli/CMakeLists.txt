@@ -40,7 +40,9 @@ faultline_program(faultline-run "main/run.cpp;main/heap.cpp" UNINSTALLED FIRST h
 faultline_program(faultline-local "main/run.cpp;main/built_in_only.cpp;main/heap.cpp" UNINSTALLED FIRST history checker workloads etcd_codec
                   DEPENDS cli_run PRIVATE ${FAULTLINE_HEAP})
 set_target_properties(faultline-local faultline_cli_run PROPERTIES FAULTLINE_BUILT_IN_ONLY ON)
-faultline_program(faultline-check "main/check.cpp;main/heap.cpp" UNINSTALLED FIRST history checker DEPENDS cli_check PRIVATE ${FAULTLINE_HEAP})
+faultline_program(faultline-check "main/check.cpp;main/heap.cpp" UNINSTALLED FIRST history checker base DEPENDS cli_check PRIVATE ${FAULTLINE_HEAP})
+faultline_fast_program(faultline)
+faultline_fast_program(faultline-check)
 
 # `--actions-file kubectl` looks beside the program's own directory, in a build as in an installation.
 foreach(name kubectl.toml systemctl.toml cronjob.yaml Dockerfile)

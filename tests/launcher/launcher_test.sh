@@ -15,7 +15,7 @@ cat >"$scratch/CMakeLists.txt" <<'END'
 cmake_minimum_required(VERSION 3.25)
 project(tiny LANGUAGES CXX)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
-foreach(program faultline faultline-check faultline-local faultline-run raftd faultline-agent)
+foreach(program faultline faultline-fast faultline-check faultline-check-fast faultline-local faultline-run raftd faultline-agent)
   add_executable(${program} adapters/main.cpp)
 endforeach()
 END
@@ -30,7 +30,7 @@ expect "$(PATH=$scratch:$scratch/installed:$PATH "$scratch/faultline" --from-pac
 [ ! -e "$scratch/build" ]
 
 # Each verb builds what it needs, and no more.
-built() { (LC_ALL=C && cd "$scratch/build/${1:-quick}/bin" && echo *); }
+built() { (LC_ALL=C && cd "$scratch/build/quick/bin" && echo *); }
 say one 0
 expect "$("$scratch/faultline" check 2>"$scratch/log")" "one check"
 expect "$(built)" "faultline-check"
@@ -39,11 +39,16 @@ grep -q building "$scratch/log"
 expect "$(built)" "faultline-check faultline-local raftd"
 expect "$("$scratch/faultline" run --target postgres 2>"$scratch/log")" "one run"
 expect "$(built)" "faultline-check faultline-local faultline-run raftd"
-echo 'inventory = "nodes.toml"' >"$scratch/remote.toml"
-expect "$("$scratch/faultline" run "$scratch/remote.toml" 2>"$scratch/log")" "one run"
-expect "$(built)" "faultline-agent faultline-check faultline-local faultline-run raftd"
-expect "$("$scratch/faultline" sim 2>"$scratch/log")" "one sim"
-expect "$(built)" "faultline faultline-agent faultline-check faultline-local faultline-run raftd"
+for verb in sim doctor hunt campaign; do expect "$("$scratch/faultline" $verb 2>"$scratch/log")" "one $verb"; done
+expect "$(built)" "faultline faultline-check faultline-local faultline-run raftd"
+mkdir "$scratch/remote"
+echo 'inventory = "nodes.toml"' >"$scratch/remote/run.toml"
+for command in "run remote/run.toml" "replay remote" "hunt --inventory nodes.toml" "doctor --heal"; do
+  rm -f "$scratch"/build/quick/{bin/,.built-}faultline-agent
+  read -ra words <<<"$command"
+  expect "$(cd "$scratch" && ./faultline "${words[@]}" 2>log)" "one ${words[0]}"
+  expect "$(built)" "faultline faultline-agent faultline-check faultline-local faultline-run raftd"
+done
 
 expect "$("$scratch/faultline" check 2>"$scratch/log")" "one check"
 expect "$(cat "$scratch/log")" ""
@@ -78,49 +83,65 @@ say three 0
 ln -s "$scratch/faultline" "$scratch/.ci/linked"
 expect "$("$scratch/.ci/linked" run 2>/dev/null)" "three run"
 
-# From here on each program says which build it is from.
-printf '#include <cstdio>\nint main(int, char** a) { std::puts(a[0]); }\n' >"$scratch/adapters/main.cpp"
+# From here on each program prints its path, and the variant by which it would decide to recommend --optimised.
+printf '#include <cstdio>\n#include <cstdlib>\nint main(int, char** a) { std::printf("%%s %%s", a[0], std::getenv("FAULTLINE_LAUNCHED_BUILD")); }\n' \
+  >"$scratch/adapters/main.cpp"
 cd "$scratch"
-uses() { expect "$(./faultline "${@:2}" 2>log | sed -E 's,.*/build/(.*)/bin/.*,\1,'): ${*:2}" "$1: ${*:2}"; }
+uses() {
+  local variant=${1%/*}
+  [[ $1 != *-fast ]] || variant=fast
+  expect "$(./faultline "${@:2}" 2>log | sed -E 's,.*/build/(.*)/bin/,\1/,'): ${*:2}" "$1 $variant: ${*:2}"
+}
 mkdir 'a run'
 truncate -s 9M one.jsonl two.jsonl
 truncate -s 2M packed.jsonl.gz
 truncate -s 16M 'a run/history.jsonl'
 
-# Light work needs no optimised build.
-uses quick check one.jsonl
-uses quick hunt --help
-uses quick campaign nightly.toml --dry-run
-uses quick sim --seeds 1..100
-uses quick --quick hunt
-[ ! -e build/release ]
+# Light work, hunts and campaigns optimise nothing.
+uses quick/faultline-check check one.jsonl
+uses quick/faultline hunt
+uses quick/faultline campaign nightly.toml
+uses quick/faultline sim --seeds 1..100
+uses quick/faultline sim --seeds 1..50000 --help
+uses quick/faultline --quick check 'a run'
 
-# Heavy work builds it, and says why.
-builds_optimised() {
-  rm -rf build/release/bin
-  uses release "${@:2}"
-  grep -q "$1 needs the optimised programs" log
+# Heavy work builds a fast program in the same tree, and says so.
+optimises() {
+  rm -f build/quick/bin/*-fast
+  uses "$@"
+  grep -q 'optimising the libraries' log
 }
-builds_optimised 'a large history' check one.jsonl two.jsonl
-builds_optimised 'a large history' check 'a run'
-builds_optimised 'a large history' check - <'a run/history.jsonl'
-builds_optimised 'a large history' verify packed.jsonl.gz
-expect "$(built release)" faultline-check
-uses release check one.jsonl
-uses quick run
-uses release --optimised run
-builds_optimised 'a long simulation' sim --seeds=1..50000
-FAULTLINE_KERNEL=mine builds_optimised 'a deterministic run' run --deterministic
-builds_optimised 'a campaign' campaign nightly.toml
-builds_optimised 'a hunt' hunt
+optimises quick/faultline-check-fast check one.jsonl two.jsonl
+optimises quick/faultline-check-fast check 'a run'
+optimises quick/faultline-check-fast check - <'a run/history.jsonl'
+optimises quick/faultline-check-fast verify packed.jsonl.gz
+uses quick/faultline-check-fast check one.jsonl
+uses quick/faultline run
+optimises quick/faultline-fast report 'a run'
+optimises quick/faultline-fast sim --seeds=1..50000
+expect "$(echo build/*)" build/quick
 
-# From then on everything uses it.
-uses release run
+# Other commands start on it, except those that must repeat a deterministic run.
+uses quick/faultline-fast hunt
 expect "$(cat log)" ""
-uses quick --quick run
+uses quick/faultline --quick run
+echo 'deterministic = true' >'a run/run.toml'
+FAULTLINE_KERNEL=mine uses quick/faultline run --deterministic
+FAULTLINE_KERNEL=mine uses quick/faultline replay 'a run'
+FAULTLINE_KERNEL=mine uses quick/faultline shrink 'a run'
+uses quick/faultline-fast check 'a run'
+
+# The optimised build is made only on request, and used until a source changes.
+uses release/faultline-check --optimized check one.jsonl
+uses release/faultline --optimised hunt
+uses release/faultline run
+expect "$(cat log)" ""
+uses quick/faultline --quick run
+touch adapters/main.cpp
+uses quick/faultline hunt
 
 # The build does not depend on the packages that only make it quicker.
 printf '#!/bin/sh\n[ "$1" = run ]\n' >.ci/install
 rm -r build
-uses quick check
+uses quick/faultline-check check
 grep -q 'continuing without those packages' log

@@ -15,6 +15,24 @@ set(FAULTLINE_HEADERS_system <cstdio>)
 faultline_room(word DIR word)
 faultline_program(say main.cpp DEPENDS word)
 '''
+FAST_PROJECT = PROJECT.partition('faultline_room(')[0] + '''
+set(FAULTLINE_HEADERS_standard <cstdio>)
+set(FAULTLINE_FAST_ROOMS hot)
+faultline_room(hot DIR hot)
+faultline_room(glue DIR glue DEPENDS hot)
+faultline_program(say main.cpp FIRST hot DEPENDS glue)
+faultline_fast_program(say)
+'''
+# level() tells how the instance that the linker kept was compiled.
+LEVEL = '''
+#include <cstdio>
+#ifdef __OPTIMIZE__
+#define LEVEL 2
+#else
+#define LEVEL 0
+#endif
+template <class T> [[gnu::noinline]] T level() { volatile T result = LEVEL; return result; }
+'''
 
 
 class Building(AsAUser):
@@ -39,6 +57,21 @@ class Building(AsAUser):
 
     def test_a_second_clone_compiles_only_its_changes_with_gcc(self):
         self.expect_a_second_clone_to_reuse_the_first('g++')
+
+    def test_a_fast_program_has_optimised_templates_and_leaves_the_other_programs_alone(self):
+        self.write('CMakeLists.txt', FAST_PROJECT)
+        self.write('level.hpp', LEVEL)
+        for name in ('hot', 'glue'):
+            self.write(f'{name}/a.cpp', f'#include "level.hpp"\nvoid {name}() {{ std::printf("{name} %d %d ", LEVEL, level<int>()); }}\n')
+        self.write('main.cpp', '#include "level.hpp"\nvoid hot();\nvoid glue();\nint main() { level<int>(); hot(); glue(); }\n')
+        self.sh(f'cp -r {ROOT}/.cmake {ROOT}/CMakePresets.json .')
+        for compiler in ('clang++-19', 'g++'):
+            with self.subTest(compiler):
+                self.assertNotIn('-fast', self.sh(f'rm -rf build; CXX={compiler} cmake --preset quick >&2; ninja -C build/quick'))
+                self.assertNotIn('glue', self.sh('ninja -C build/quick say-fast'))
+                self.assertEqual(self.sh('build/quick/bin/say-fast'), 'hot 2 2 glue 0 2 ')
+                self.expect('cmake --preset quick; ninja -C build/quick all say-fast', 0, 'no work to do')
+                self.assertEqual(self.sh('build/quick/bin/say'), 'hot 0 0 glue 0 0 ')
 
     def test_no_verifier_shares_a_batch_with_a_search(self):
         def verifies(source):
