@@ -6,6 +6,8 @@
 #include <faultline/rng.hpp>
 #include <faultline/verified.hpp>
 
+#include "tests/support/cases.hpp"
+
 namespace faultline::test {
 namespace {
 
@@ -66,7 +68,7 @@ History wide_kv_history(int rounds, bool has_deletes) {
 
 TEST(KvRegister, AgreesWithTheGeneralSearchAndTheVerifier) {
   int valid = 0, invalid = 0;
-  for (std::uint64_t seed = 0; seed < 2000; ++seed) {
+  for (std::uint64_t seed = 0; seed < scaled(2000U); ++seed) {
     Rng rng(seed);
     const History history = random_kv_history(rng);
     const auto shown = [&] { return write_history(history, Format::jsonl).value().text; };
@@ -82,8 +84,8 @@ TEST(KvRegister, AgreesWithTheGeneralSearchAndTheVerifier) {
     valid += kind == VerdictKind::valid;
     invalid += kind == VerdictKind::invalid;
   }
-  EXPECT_GT(valid, 200);
-  EXPECT_GT(invalid, 200);
+  EXPECT_GT(valid, scaled(200));
+  EXPECT_GT(invalid, scaled(200));
 }
 
 TEST(KvRegister, ManyClientsAreDecidedAndExplainedInSixteenMegabytes) {

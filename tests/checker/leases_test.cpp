@@ -153,7 +153,7 @@ TEST(FencingMonitor, AgreesWithTheGeneralSearch) {
 TEST(FencingMonitor, ItsContradictionsHoldByThemselves) {
   Rng rng(8);
   std::size_t explained = 0;
-  for (int i = 0; i < 2'000; ++i) {
+  for (int i = 0; i < scaled(2'000); ++i) {
     const History history = tiny(rng);
     const auto verdict = check(history, "fencing", {.certify = true});
     ASSERT_TRUE(verdict.ok());
@@ -164,7 +164,7 @@ TEST(FencingMonitor, ItsContradictionsHoldByThemselves) {
     ASSERT_EQ(verified.value().outcome, Verification::Outcome::confirmed) << i << ": " << verified.value().reason;
     explained += verdict.value().kind == VerdictKind::invalid;
   }
-  EXPECT_GT(explained, 200U);
+  EXPECT_GT(explained, scaled(200U));
 }
 
 }  // namespace

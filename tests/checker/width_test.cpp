@@ -17,6 +17,7 @@
 #include "oracle.hpp"
 #include "tests/checker/histories/by_construction.hpp"
 #include "tests/checker/histories/tiny.hpp"
+#include "tests/support/cases.hpp"
 
 namespace faultline::test {
 namespace {
@@ -61,7 +62,7 @@ TEST(Masks, BehaveLikeSets) {
 }
 
 TEST(Width, DoesNotChangeTheAnswer) {
-  for (std::uint64_t seed = 0; seed < 3'000; ++seed) {
+  for (std::uint64_t seed = 0; seed < scaled(3'000U); ++seed) {
     Rng rng(seed);
     const CasRegister model;
     const ModelRules rules{.model = CasRegister::name,

@@ -7,6 +7,7 @@
 #include <faultline/text.hpp>
 
 #include "history/base/phrases.hpp"
+#include "tests/support/cases.hpp"
 
 namespace faultline {
 namespace {
@@ -107,7 +108,7 @@ TEST(CrashCause, SkipsASignalHandlerWithoutTheSymbolsOfTheCLibrary) {
 
 TEST(CrashCause, IsOneShortValidLineWhateverTheLogHolds) {
   Rng rng(1);
-  for (int round = 0; round < 3000; ++round) {
+  for (int round = 0; round < scaled(3000); ++round) {
     std::string log = crash_samples[rng.below(std::size(crash_samples))].log;
     log += std::string("\n") + crash_samples[rng.below(std::size(crash_samples))].log;
     const std::string insertions[] = {"", "\n", "\xff", "\x1b", "'", "(", join(std::vector<std::string>(150, "é"), "")};

@@ -5,6 +5,7 @@
 
 #include "random_values.hpp"
 #include "support.hpp"
+#include "tests/support/cases.hpp"
 
 namespace faultline {
 namespace {
@@ -171,7 +172,7 @@ TEST(Records, ATableOfEventsIsReadInItsOrder) {
 
 TEST(Records, HistoriesOfRandomOperationsComeBackInAnyOrderOfRows) {
   int exactly = 0;
-  for (std::uint64_t seed = 0; seed < 300; ++seed) {
+  for (std::uint64_t seed = 0; seed < scaled(300U); ++seed) {
     Rng rng(seed);
     const History random = random_history(
         rng, {.functions = {"write", "cas", "txn"}, .keys = rng.chance(0.5), .extras = false, .notes = false});
@@ -206,7 +207,7 @@ TEST(Records, HistoriesOfRandomOperationsComeBackInAnyOrderOfRows) {
       }
     }
   }
-  EXPECT_GT(exactly, 200);
+  EXPECT_GT(exactly, scaled(200));
 }
 
 TEST(Records, OverlapIsWhatTheTimesSay) {  // against the definition, on random rows

@@ -4,11 +4,12 @@
 #include <gtest/gtest.h>
 
 #include "random_values.hpp"
+#include "tests/support/cases.hpp"
 
 namespace faultline {
 namespace {
 
-constexpr int rounds = 400;
+const int rounds = scaled(400);
 
 void expect_roundtrip(Format format, const RandomShape& shape, bool independent = false, bool warnings = false) {
   for (int seed = 0; seed < rounds; ++seed) {
@@ -87,7 +88,7 @@ TEST(RoundTrip, FormatsWithoutKeysWriteThemIntoTheValues) {
 }
 
 TEST(RoundTrip, EveryValueSurvivesJsonAndEdn) {
-  for (std::uint64_t seed = 0; seed < 20000; ++seed) {
+  for (std::uint64_t seed = 0; seed < scaled(20000U); ++seed) {
     Rng rng(seed);
     const Value value = random_value(rng, 4);
     const auto json = parse_json(to_json(value));

@@ -4,6 +4,8 @@
 
 #include <bit>
 
+#include "tests/support/cases.hpp"
+
 namespace faultline {
 namespace {
 
@@ -51,7 +53,7 @@ bool one_minimal(const Culprits& fails, std::uint64_t bits) {
 
 TEST(ShrinkSchedule, OneCulpritIsFoundExactlyAsTheExhaustiveTwinFindsIt) {
   Rng rng(1);
-  for (int round = 0; round < 300; ++round) {
+  for (int round = 0; round < scaled(300); ++round) {
     const std::size_t count = 1 + rng.below(10);
     const Culprits fails{{rng.below(std::uint64_t{1} << count)}};
     const ShrinkOutcome found = shrink_schedule(scenario(count), [&](const Scenario& s) { return fails(bits_of(s)); });
@@ -64,7 +66,7 @@ TEST(ShrinkSchedule, OneCulpritIsFoundExactlyAsTheExhaustiveTwinFindsIt) {
 
 TEST(ShrinkSchedule, WithAnyOracleTheResultFailsAndIsOneMinimal) {
   Rng rng(2);
-  for (int round = 0; round < 2000; ++round) {
+  for (int round = 0; round < scaled(2000); ++round) {
     const std::size_t count = 1 + rng.below(9);
     const std::uint64_t all = (std::uint64_t{1} << count) - 1;
     // Not monotone: any set of subsets, the whole among them.
@@ -82,7 +84,7 @@ TEST(ShrinkSchedule, WithAnyOracleTheResultFailsAndIsOneMinimal) {
 
 TEST(ShrinkSchedule, SeveralCulpritsLeaveOneOfThem) {
   Rng rng(3);
-  for (int round = 0; round < 200; ++round) {
+  for (int round = 0; round < scaled(200); ++round) {
     Culprits fails;
     for (int i = 0; i < 3; ++i) fails.sets.push_back(1 + rng.below(4095));
     const std::uint64_t bits =

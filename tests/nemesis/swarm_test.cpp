@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "tests/support/cases.hpp"
 #include "tests/workloads/golden.hpp"
 
 namespace faultline {
@@ -107,7 +108,7 @@ TEST(Swarm, AMixWithUnknownWordsIsRefusedByName) {
 }
 
 TEST(Swarm, SchedulesAreValidWithinTheirTimeAndReadBack) {
-  for (std::uint64_t seed = 0; seed < 300; ++seed) {
+  for (std::uint64_t seed = 0; seed < scaled(300U); ++seed) {
     const ScheduleOptions options = options_of(seed);
     const Schedule schedule = drawn(draw_mix(Rng(seed), all_names()), options);
     const auto again = schedule_from_value(parse_json(to_json(to_value(schedule))).value(), options.nodes);

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <string_view>
 #include <utility>
 
 namespace faultline::samples {
@@ -533,33 +534,37 @@ Sample after_power_loss(bool comes_back) {
   return judged("lost-write", s, "register", "power");
 }
 
+constexpr std::pair<std::string_view, Sample (*)()> makers[] = {
+    {"stale-read", stale_read},
+    {"lost-update", lost_update},
+    {"double-apply", double_apply},
+    {"two-holders", two_holders},
+    {"never-written", never_written},
+    {"fallback", fallback},
+    {"many", many},
+    {"valid", valid},
+    {"unknown", unknown},
+    {"vacuous", vacuous},
+    {"harness", harness},
+    {"interrupted", interrupted},
+    {"interrupted-invalid", interrupted_invalid},
+    {"not-checked-yet", not_checked_yet},
+    {"empty", empty},
+    {"lost-write", [] { return after_power_loss(false); }},
+    {"lock-held-twice", lock_held_twice},
+    {"fractured-set", fractured_set},
+    {"outage", outage},
+};
+
 std::vector<Sample> all() {
   std::vector<Sample> samples;
-  samples.push_back(stale_read());
-  samples.push_back(lost_update());
-  samples.push_back(double_apply());
-  samples.push_back(two_holders());
-  samples.push_back(never_written());
-  samples.push_back(fallback());
-  samples.push_back(many());
-  samples.push_back(valid());
-  samples.push_back(unknown());
-  samples.push_back(vacuous());
-  samples.push_back(harness());
-  samples.push_back(interrupted());
-  samples.push_back(interrupted_invalid());
-  samples.push_back(not_checked_yet());
-  samples.push_back(empty());
-  samples.push_back(after_power_loss(false));
-  samples.push_back(lock_held_twice());
-  samples.push_back(fractured_set());
-  samples.push_back(outage());
+  for (const auto& [name, make] : makers) samples.push_back(make());
   return samples;
 }
 
 Sample named(const std::string& name) {
-  for (Sample& sample : all()) {
-    if (sample.name == name) return std::move(sample);
+  for (const auto& [known, make] : makers) {
+    if (known == name) return make();
   }
   FL_ASSERT(false && "no such sample");
 }

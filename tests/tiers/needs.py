@@ -34,10 +34,18 @@ def names_in_sources(prefix: str, directory: Path) -> list[str]:
     return names
 
 
+def default_targets(build: Path, groups: tuple[str, ...] = (EVERYTHING,)) -> set[str]:
+    """The files that `all` builds. It consists of one group, named DIRECTORY/all, for each directory."""
+    answers = re.findall(r'^  input: phony\n((?:    .*\n)*)', output_of('ninja', '-C', build, '-t', 'query', *groups), re.M)
+    inputs = {line.strip() for answer in answers for line in answer.splitlines()}
+    nested = {name for name in inputs if name.endswith('/' + EVERYTHING)}
+    return (inputs - nested) | (default_targets(build, tuple(nested)) if nested else set())
+
+
 def list_tests(root: Path, build: Path) -> list[Test]:
     linked = set(re.findall(r'^(.+): \w+_LINKER_', output_of('ninja', '-C', build, '-t', 'targets', 'all'), re.M))
     # faultline starts the programs beside it, such as raftd.
-    programs = {target for target in linked if target.startswith('bin/')}
+    programs = {target for target in default_targets(build) if target.startswith('bin/')}
     tests = [Test(name, str(target.parent), frozenset({str(target)}))
              for target in map(Path, sorted(linked)) if target.name.endswith('_test')
              for name in names_in_sources(target.name.removesuffix('_test'), root / target.parent)]

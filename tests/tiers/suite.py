@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import NoReturn
 
 from affected import affected_tests, is_below
-from needs import EVERYTHING, Test, list_tests
+from needs import EVERYTHING, Test, default_targets, list_tests
 from results import Result, read_results, report
 from table import TABLE, Table
 from units import ROOT
@@ -36,6 +36,7 @@ class Stage:
     builds_everything: bool = False
     fewer_cases: bool = False
     packages: list[str] = field(default_factory=list)
+    unbuilt: list[str] = field(default_factory=list)  # programs that none of its tests needs
 
     @property
     def directory(self) -> Path:
@@ -95,10 +96,11 @@ def stages_of(table: Table, arguments: argparse.Namespace) -> list[Stage]:
     if arguments.changed is not None:
         return changed_stages(table, arguments.changed)
     if arguments.checks:
-        return [Stage('quick', named(lambda name: table.is_check(name) and name not in table.sanitized)),
+        return [Stage('quick', named(lambda name: table.is_check(name) and name not in table.sanitized), builds_everything=True),
                 Stage('sanitized-core', named(lambda name: name in table.sanitized and not table.is_slow(name)),
                       packages=table.sanitized.packages)]
-    return [Stage('quick', named(lambda name: not table.is_slow(name) and not table.is_check(name)), builds_everything=True, fewer_cases=True)]
+    return [Stage('quick', named(lambda name: not table.is_slow(name) and not table.is_check(name)), builds_everything=True, fewer_cases=True,
+                  unbuilt=table.built_by_checks)]
 
 
 def run_quietly(command: list[str], step: re.Pattern[str], activity: str) -> tuple[int, str]:
@@ -132,6 +134,9 @@ def build(stage: Stage, table: Table, arguments: argparse.Namespace) -> None:
     known = list_tests(ROOT, stage.directory)
     pattern = arguments.tests_regex or re.compile('')
     tests = [test for test in stage.select(known) if pattern.search(test.name)]
+    # ctest would not list the tests of such a program, so they would be left out unnoticed.
+    if lost := [test.name for test in tests if test.targets and test.targets.issubset(stage.unbuilt)]:
+        stop(BROKEN, f'{lost[0]} needs a program of built-by-checks; add the test to a group of {TABLE}')
     targets = {target for test in tests for target in test.targets}
     # A pattern that matches no known name may mean the parameter of a test.
     is_unknown = not any(pattern.search(test.name) for test in known)
@@ -140,9 +145,13 @@ def build(stage: Stage, table: Table, arguments: argparse.Namespace) -> None:
     packages = {package for group in table.groups if any(test.name in group for test in tests) for package in group.packages}
     if subprocess.run(['.ci/install', 'test', *sorted(packages), *stage.packages], cwd=ROOT, check=False).returncode != 0:
         stop(BROKEN, 'the packages could not be installed')
+    names = ', '.join(sorted(Path(target).name for target in targets.difference(stage.unbuilt)))
+    if EVERYTHING in targets and stage.unbuilt:
+        targets = default_targets(stage.directory)
+    targets.difference_update(stage.unbuilt)
     if targets:
         jobs = subprocess.run(['.ci/jobs'], cwd=ROOT, capture_output=True, text=True, check=True).stdout.strip()
-        print(f'tests/run: building {", ".join(sorted(Path(target).name for target in targets))} in build/{stage.preset}', flush=True)
+        print(f'tests/run: building {names} in build/{stage.preset}', flush=True)
         run_cmake('--build', '--preset', stage.preset, '--parallel', jobs, '--target', *sorted(targets))
 
 
@@ -214,7 +223,7 @@ def main() -> int:
         with open(stage.directory / '.lock', 'w') as lock:  # the launcher may be building there
             fcntl.flock(lock, fcntl.LOCK_EX)
             build(stage, table, arguments)
-        if strict and stage.builds_everything and not arguments.tests_regex:
+        if strict and stage.builds_everything and not stage.unbuilt and not arguments.tests_regex:
             if stale := table.stale_entries([name for _, name in numbered_tests(stage.preset, [])]):
                 stop(FAILED, f'{TABLE} names tests or paths that do not exist: {", ".join(stale)}')
         if numbers := selected_numbers(stage, arguments):

@@ -19,6 +19,7 @@ TABLE = '''
 common = ["support"]
 only-tests-read = ["docs", "tests"]
 any-change = ["quick.one"]
+built-by-checks = ["deep/late"]
 main-paths = ["quick.one"]
 checks.live = { tests = ["quick.o*"] }
 checks.lint = { tests = ["lint.*"], packages = ["lint"] }
@@ -152,6 +153,18 @@ class Suite(AsAUser):
         self.edit('unit/a.cpp', '1 + 1', '1 + 2')
         self.expect('tests/run -R ^unit', 1, 'FAILED unit.Sum.Adds')
         self.expect('echo nonsense >main.cpp; tests/run -R script', 3, 'main.cpp:1.* error')
+
+    def test_only_the_checks_build_the_programs_that_the_table_leaves_to_them(self):
+        self.write('deep/main.cpp', 'int main() {}')
+        self.write('deep/CMakeLists.txt', 'add_executable(early main.cpp)\nadd_executable(late main.cpp)\n'
+                                          'add_executable(never EXCLUDE_FROM_ALL main.cpp)')
+        self.write('CMakeLists.txt', PROJECT.replace('NONE', 'CXX') + 'add_subdirectory(deep)\n')
+        programs = ['early', 'late', 'never']
+        for count, command in enumerate(('tests/run', 'tests/run --checks'), 1):
+            self.sh(command)
+            self.assertEqual([name for name in programs if (self.folder / 'build/quick/deep' / name).exists()], programs[:count])
+        self.write('CMakeLists.txt', self.read('CMakeLists.txt') + 'add_test(NAME stray COMMAND late)')
+        self.expect('tests/run', 3, 'stray needs a program of built-by-checks')
 
     def test_a_passing_run_names_only_its_ten_slowest_tests(self):
         self.write('CMakeLists.txt', PROJECT.replace('quick.two', ' '.join(f'quick.{number}' for number in range(12))))

@@ -33,6 +33,7 @@ class Table:
         table = tomllib.loads((ROOT / TABLE).read_text())
         self.common: list[str] = table['common']
         self.only_tests_read: list[str] = table['only-tests-read']
+        self.built_by_checks: list[str] = table['built-by-checks']
         self.any_change = Group(table['any-change'])
         self.main_paths = Group(table['main-paths'])
         self.checks = {name: Group(**group) for name, group in table['checks'].items()}

@@ -98,6 +98,12 @@ class Catalogue(AsAUser):
     def test_real_mongodb(self):
         self.survives('mongodb')
 
+    def test_a_short_run_of_a_healthy_nats_is_valid(self):
+        self.skip_unless_installed('nats')
+        self.sh('faultline run --target nats --nemesis none --time-limit 3s --rate 50/s --operation-timeout 20s --recovers-within 3m')
+        self.assertEqual(json.loads(self.read('runs/latest/verdict.json'))['verdict'], 'valid')
+        self.assertIn('✓ No acknowledged write is lost', self.said)
+
     def test_real_nats(self):
         self.survives('nats', '--nemesis none')  # 2.9.10 has lost a message under the default faults
 

@@ -4,6 +4,7 @@
 #include <faultline/tested.hpp>
 
 #include "simulated.hpp"
+#include "tests/support/cases.hpp"
 
 namespace faultline::test {
 namespace {
@@ -90,7 +91,7 @@ Verification::Outcome verified_as_invalid(const History& history, const std::vec
 }
 
 void expect_agreement(const Twin& twin) {
-  constexpr std::uint64_t seeds = 1500;
+  const std::uint64_t seeds = scaled(1500U);
   std::uint64_t legal_ones = 0;
   for (std::uint64_t seed = 0; seed < seeds; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));

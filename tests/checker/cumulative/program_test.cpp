@@ -6,6 +6,7 @@
 
 #include "checker/program/program.hpp"
 #include "simulated.hpp"
+#include "tests/support/cases.hpp"
 
 namespace faultline::test {
 namespace {
@@ -83,7 +84,7 @@ std::string error_of(const History& history, FunctionChannel& channel) {
 }
 
 TEST(ModelProgram, ARegisterAgreesWithTheBuiltInOneOnRandomHistories) {
-  constexpr std::uint64_t seeds = 600;
+  const std::uint64_t seeds = scaled(600U);
   std::uint64_t invalid = 0;
   for (std::uint64_t seed = 0; seed < seeds; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));

@@ -8,6 +8,7 @@
 
 #include "checker/monitors/monitor.hpp"
 #include "checker/proof/brute_force.hpp"
+#include "tests/support/cases.hpp"
 
 namespace faultline {
 namespace {
@@ -105,29 +106,29 @@ std::vector<Call> random_queue_calls(Rng& rng) {
 TEST(QueueMonitor, AgreesWithBruteForceOnSmallFifoHistories) {
   Rng rng = Rng(1).fork("fifo");
   std::size_t valid = 0;
-  for (std::uint64_t round = 0; round < 30'000; ++round) {
+  for (std::uint64_t round = 0; round < scaled(30'000U); ++round) {
     const Items items = scatter(random_queue_calls(rng), rng, 0.1);
     const auto found = monitor_queue(items, QueueKind::fifo, {});
     expect_same(FifoQueue{}, items, found, round);
     if (HasFatalFailure()) return;
     valid += found->kind == VerdictKind::valid;
   }
-  EXPECT_GT(valid, 3'000U);
-  EXPECT_LT(valid, 27'000U);
+  EXPECT_GT(valid, scaled(3'000U));
+  EXPECT_LT(valid, scaled(27'000U));
 }
 
 TEST(QueueMonitor, AgreesWithBruteForceOnSmallUnorderedHistories) {
   Rng rng = Rng(1).fork("unordered");
   std::size_t valid = 0;
-  for (std::uint64_t round = 0; round < 30'000; ++round) {
+  for (std::uint64_t round = 0; round < scaled(30'000U); ++round) {
     const Items items = scatter(random_queue_calls(rng), rng, 0.1);
     const auto found = monitor_queue(items, QueueKind::unordered, {});
     expect_same(UnorderedQueue{}, items, found, round);
     if (HasFatalFailure()) return;
     valid += found->kind == VerdictKind::valid;
   }
-  EXPECT_GT(valid, 3'000U);
-  EXPECT_LT(valid, 27'000U);
+  EXPECT_GT(valid, scaled(3'000U));
+  EXPECT_LT(valid, scaled(27'000U));
 }
 
 Value random_subset(Rng& rng, std::int64_t elements) {
@@ -142,7 +143,7 @@ Value random_subset(Rng& rng, std::int64_t elements) {
 TEST(SetMonitor, AgreesWithBruteForceOnSmallHistories) {
   Rng rng = Rng(1).fork("set");
   std::size_t valid = 0;
-  for (std::uint64_t round = 0; round < 30'000; ++round) {
+  for (std::uint64_t round = 0; round < scaled(30'000U); ++round) {
     std::vector<Call> calls;
     const std::int64_t elements = rng.between(1, 3);
     for (std::int64_t n = rng.between(1, 4); n > 0; --n) calls.push_back(call("add", rng.between(0, elements - 1), {}));
@@ -155,8 +156,8 @@ TEST(SetMonitor, AgreesWithBruteForceOnSmallHistories) {
     if (HasFatalFailure()) return;
     valid += found->kind == VerdictKind::valid;
   }
-  EXPECT_GT(valid, 3'000U);
-  EXPECT_LT(valid, 27'000U);
+  EXPECT_GT(valid, scaled(3'000U));
+  EXPECT_LT(valid, scaled(27'000U));
 }
 
 }  // namespace

@@ -8,6 +8,8 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/support/cases.hpp"
+
 namespace faultline::raft::gateway {
 namespace {
 
@@ -201,7 +203,7 @@ TEST(Decode, MutatedRequestsAreAnswered) {
   constexpr std::string_view bytes = "{}[]\",:\\u0=AaEetfn+-. \n\xff\x80\x01";
   Rng rng(3);
   OneMember member;
-  for (int i = 0; i < 60'000; ++i) {
+  for (int i = 0; i < scaled(60'000); ++i) {
     const auto& [path, seed] = seeds[rng.below(std::size(seeds))];
     std::string body = seed;
     for (std::uint64_t n = rng.below(4); n > 0; --n) {

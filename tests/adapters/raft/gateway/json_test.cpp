@@ -10,6 +10,8 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/support/cases.hpp"
+
 namespace faultline::raft::gateway {
 namespace {
 
@@ -94,7 +96,7 @@ TEST(Json, MutatedTextsAreAcceptedExactlyWhenTheOtherParserAcceptsThem) {
   Tape tape;
   constexpr std::string_view bytes = "{}[]\",:\\u019aeEntf+-. \n\x01\x7f";
   int accepted = 0;
-  for (int i = 0; i < 60'000; ++i) {
+  for (int i = 0; i < scaled(60'000); ++i) {
     std::string text = random_json(rng, 0);
     for (std::uint64_t n = rng.below(3) + 1; n > 0 && !text.empty(); --n) {
       const std::size_t at = rng.below(text.size());
@@ -118,7 +120,7 @@ TEST(Json, MutatedTextsAreAcceptedExactlyWhenTheOtherParserAcceptsThem) {
     }
     ASSERT_TRUE(scanned.end != End::error || nlohmann::json::parse(text, nullptr, false).is_discarded()) << text;
   }
-  EXPECT_GT(accepted, 1000);
+  EXPECT_GT(accepted, scaled(1000));
 }
 
 TEST(Json, EveryPrefixOfAValueIsCutShort) {

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "memory_disk.hpp"
+#include "tests/support/cases.hpp"
 
 namespace faultline::raft::storage {
 namespace {
@@ -175,7 +176,7 @@ class Lives {
 };
 
 TEST(WalCrash, EveryImageRecoversWhatWasAcknowledged) {
-  for (std::uint64_t seed = 1; seed <= 500; ++seed) {
+  for (std::uint64_t seed = 1; seed <= scaled(500U); ++seed) {
     SCOPED_TRACE(seed);
     Lives run(seed, true);
     auto disk = std::make_unique<MemoryDisk>();
