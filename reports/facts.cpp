@@ -8,6 +8,7 @@
 #include <map>
 
 #include "isolation.hpp"
+#include "properties/program_properties.hpp"
 #include "run/experience.hpp"
 #include "run/faults.hpp"
 #include "story.hpp"
@@ -41,7 +42,7 @@ std::string target_text(const RunInfo& run) {
 }
 
 std::string search_text(const ReportInput& input) {
-  if (!input.verdict || input.history->operation_count() == 0) return {};
+  if (!input.verdict || input.history->operation_count() == 0 || has_only_properties(input)) return {};
   const Verdict& verdict = *input.verdict;
   std::vector<std::string> parts{verdict.kind == VerdictKind::unknown ? "stopped" : "exhaustive"};
   if (verdict.kind == VerdictKind::valid || untested(verdict)) parts[0] = "order found";
@@ -98,10 +99,10 @@ std::vector<Fact> node_facts(const ReportInput& input, const Finding& finding) {
   add(list, "cause", cause_beyond_class(finding));
   add(list, finding.nodes.size() > 1 ? "nodes" : "node", outside(joined(finding.nodes, ", ")));
   add(list, "when", moment_text(input, finding.time));
-  add(list, "fault before",
-      finding.fault_before.empty() && finding.detector != "lost-write" ? "none" : finding.fault_before);
+  const bool knows_all_faults = finding.detector != "lost-write" && !finding.is_of_program();
+  add(list, "fault before", finding.fault_before.empty() && knows_all_faults ? "none" : finding.fault_before);
   add(list, "roles before", roles_before(*input.history, finding.time));
-  add(list, "basis", "observed, not proved");
+  add(list, "basis", finding.is_of_program() ? std::string(program_basis) : "observed, not proved");
   add(list, "history", history_words(input) + ", " + counted(input.history->operation_count(), "operation"));
   add_origin(list, input);
   return list;

@@ -1,6 +1,7 @@
 #include "story.hpp"
 
 #include <faultline/consistency.hpp>
+#include <faultline/outcome.hpp>
 #include <faultline/system_event.hpp>
 #include <faultline/tested.hpp>
 
@@ -13,6 +14,7 @@
 
 #include "history/raft/raft_rules.hpp"
 #include "isolation.hpp"
+#include "properties/program_properties.hpp"
 #include "properties/property_list.hpp"
 #include "run/experience.hpp"
 #include "run/faults.hpp"
@@ -113,6 +115,7 @@ std::string interrupted_sentence(const ReportInput& input) {
 // "Linearizable", "Not snapshot isolation"
 std::string promise(const ReportInput& input, bool is_kept) {
   if (has_no_clients(input)) return "The invariants hold";
+  if (has_only_properties(input)) return "The program's properties hold";
   if (input.verdict->mvcc && !is_kept) return "Guarantee violated";
   if (input.verdict->mvcc)
     return watch_events(*input.verdict) > 0 ? "Revisions and watches are consistent" : "Revisions are consistent";
@@ -182,6 +185,7 @@ std::string headline_of(const ReportInput& input, const Finding& finding) {
 }
 
 std::string node_headline(const Finding& finding) {
+  if (finding.is_of_program()) return "✗ Property broken";
   if (finding.detector == broken_rule_class) {
     // A finding that was read from a result has no violation, but its signature begins with the rule's id too.
     const RaftRuleInfo* rule = find_raft_rule(finding.signature.substr(0, finding.signature.find(',')));
@@ -216,6 +220,7 @@ std::string advice_line(const Finding& finding) {
 
 std::string evidence_title(const Finding& finding) {
   if (finding.detector == broken_rule_class) return "The message";
+  if (finding.is_of_program()) return "The operations that the program names";
   if (finding.detector == "stalled") return "Last answer to each probe";
   if (finding.detector == "voters") return "The members before and after";
   if (finding.detector == "crash-loop") return "When it was found down";
@@ -230,6 +235,7 @@ std::string evidence_title(const Finding& finding) {
 
 std::string history_words(const ReportInput& input) {
   if (!input.verdict || input.verdict->kind == VerdictKind::unknown) return "undecided";
+  if (has_only_properties(input)) return "checked only for the program's properties";
   std::string words = promise(input, input.verdict->kind == VerdictKind::valid);
   words[0] = static_cast<char>(words[0] - 'A' + 'a');
   return words;
@@ -284,7 +290,8 @@ std::string_view glyph(Tone tone) {
 }
 
 std::string property(const ReportInput& input) {
-  if (leading_node_finding(input) != nullptr) return "nodes";
+  if (const Finding* finding = leading_node_finding(input)) return finding->is_of_program() ? "program" : "nodes";
+  if (has_only_properties(input)) return "program";
   if (!is_invalid(input) && is_wrong(input))
     return input.observed.front().detector == "L" ? "convergence" : "invariant";
   const Anomaly* anomaly = leading_anomaly(input);
@@ -412,14 +419,13 @@ std::vector<Command> commands(const ReportInput& input) {
       list.push_back({on("shrink", input.run->directory) + " --faults", "finds the faults that it needs"});
     list.push_back({on("check", history_file(input)) + model + options, "exit 1"});
   } else if (!went_unnoticed(input) && (!input.run || !unjudged)) {
-    list.push_back({on("check", history_file(input)) + model + options,
-                    unjudged ? ""
-                             : fmt::format("exit {}", is_invalid(input)                           ? 1
-                                                      : input.verdict->kind == VerdictKind::valid ? 0
-                                                                                                  : 2)});
+    const VerdictKind kind = unjudged ? VerdictKind::unknown : history_verdict(input);
+    const int code = exit_code(
+        OutcomeFlags{.has_finding = kind == VerdictKind::invalid, .is_undecided = kind == VerdictKind::unknown});
+    list.push_back({on("check", history_file(input)) + model + options, unjudged ? "" : fmt::format("exit {}", code)});
   }
   const bool decided = !unjudged && !went_unnoticed(input) && input.verdict->kind != VerdictKind::unknown;
-  if (decided && !certificate_file(input).empty()) {
+  if (decided && !has_only_properties(input) && !certificate_file(input).empty()) {
     list.push_back(
         {on("verify", history_file(input)) + " " + shell_quoted(from_anywhere(input, certificate_file(input))),
          "by independent code"});

@@ -11,6 +11,7 @@
 
 #include <array>
 #include <csignal>
+#include <utility>
 
 #include "adapters/platform/process_group.hpp"
 #include "adapters/platform/spelling.hpp"
@@ -25,7 +26,7 @@ namespace {
 
 // The first answer may have to wait for a compiler, as with `go run`.
 constexpr Duration first_answer_limit = std::chrono::seconds(60);
-constexpr Duration answer_limit = std::chrono::seconds(10);
+constexpr Duration exit_limit = std::chrono::seconds(10);
 constexpr int poll_milliseconds = 50;
 constexpr std::size_t longest_answer = std::size_t{16} << 20U;
 constexpr std::size_t longest_log = 2000;
@@ -102,8 +103,8 @@ int ModelProcess::end() {
   read_log();
   for (Descriptor* own : {&input_, &output_, &errors_}) own->reset();
   received_.clear();
-  unsent_.clear();
-  announced_ = 0;
+  outgoing_.clear();
+  sent_ = announced_ = 0;
   return status;
 }
 
@@ -125,7 +126,7 @@ Error ModelProcess::failure(const std::string& what, std::string remedy) {
 Error ModelProcess::ended() {
   const Stopwatch since;
   siginfo_t exit{};
-  while (exit.si_pid == 0 && since.elapsed() < answer_limit && !gives_up_()) {
+  while (exit.si_pid == 0 && since.elapsed() < exit_limit && !gives_up_()) {
     read_log();
     if (::waitid(P_PID, static_cast<id_t>(pid_), &exit, WEXITED | WNOHANG | WNOWAIT) != 0) break;
     if (exit.si_pid == 0) ::poll(nullptr, 0, poll_milliseconds);
@@ -137,31 +138,36 @@ Error ModelProcess::ended() {
 }
 
 bool ModelProcess::transfer() {
-  if (!unsent_.empty()) {
-    const ssize_t count = ::write(input_.get(), unsent_.data(), unsent_.size());
-    if (count > 0) unsent_.erase(0, static_cast<std::size_t>(count));
+  if (!outgoing_.empty()) {
+    const ssize_t count = ::write(input_.get(), outgoing_.data() + sent_, outgoing_.size() - sent_);
+    if (count > 0) sent_ += static_cast<std::size_t>(count);
     // If it has closed its input, its output tells what has become of it.
-    if (count < 0 && errno == EPIPE) unsent_.clear();
+    if (count < 0 && errno == EPIPE) sent_ = outgoing_.size();
+    // Erasing after every write would take quadratic time for a line that holds a whole history.
+    if (2 * sent_ >= outgoing_.size()) outgoing_.erase(0, std::exchange(sent_, 0));
   }
   std::array<pollfd, 3> pipes{{{.fd = output_.get(), .events = POLLIN, .revents = 0},
                                {.fd = errors_.get(), .events = POLLIN, .revents = 0},
-                               {.fd = unsent_.empty() ? -1 : input_.get(), .events = POLLOUT, .revents = 0}}};
+                               {.fd = outgoing_.empty() ? -1 : input_.get(), .events = POLLOUT, .revents = 0}}};
   if (::poll(pipes.data(), pipes.size(), poll_milliseconds) <= 0) return true;
   if (pipes[1].revents != 0) read_log();
   return pipes[0].revents == 0 || read_into(received_, output_);
 }
 
 void ModelProcess::announce(const std::vector<std::string>& lines) {
-  for (const std::string& line : lines) unsent_.append(line).push_back('\n');
+  for (const std::string& line : lines) outgoing_.append(line).push_back('\n');
   announced_ += lines.size();
 }
 
 Result<std::string> ModelProcess::exchange(const std::string& line) {
   const bool is_first = pid_ == 0;
   if (auto started = is_first ? start() : Result<void>(); !started) return started.error();
-  const Duration limit = is_first ? first_answer_limit : answer_limit;
-  if (announced_ == 0) announce({line});
-  --announced_;
+  const Duration limit = is_first ? first_answer_limit : answer_limit_;
+  if (announced_ == 0) {
+    outgoing_.append(line).push_back('\n');
+  } else {
+    --announced_;
+  }
   const Stopwatch since;
   for (std::size_t searched = 0;;) {
     if (const std::size_t line_end = received_.find('\n', searched); line_end != std::string::npos) {
@@ -171,7 +177,7 @@ Result<std::string> ModelProcess::exchange(const std::string& line) {
     }
     searched = received_.size();
     if (searched > longest_answer)
-      return failure("printed more than 16 MiB without a line break", "keep its states smaller");
+      return failure("printed more than 16 MiB without a line break", "keep its answers smaller");
     if (gives_up_()) return failure("was interrupted", {});
     if (since.elapsed() > limit)
       return failure("did not answer within " + to_text(limit),
@@ -193,6 +199,23 @@ Result<Verification> verify(const std::string& command, const History& history, 
   if (!words) return words.error();
   ModelProcess process(std::move(words).value(), when_interrupted());
   return verify_with_program(history, certificate, process);
+}
+
+Result<ProgramAbilities> abilities(const std::string& command, Duration time_limit) {
+  auto words = words_of(command);
+  if (!words) return words.error();
+  const Stopwatch since;
+  const auto is_interrupted = when_interrupted();
+  ModelProcess process(std::move(words).value(), [&] { return is_interrupted() || since.elapsed() > time_limit; });
+  return abilities_of_program(process);
+}
+
+Result<std::vector<PropertyResult>> check_properties(const std::string& command, const History& history,
+                                                     const Verdict& verdict, std::function<bool()> gives_up) {
+  auto words = words_of(command);
+  if (!words) return words.error();
+  ModelProcess process(std::move(words).value(), std::move(gives_up), Duration::max());
+  return check_properties_with_program(history, verdict, process);
 }
 
 Result<Proposal> propose(const std::string& command, std::uint64_t seed, std::uint64_t wanted) {

@@ -18,8 +18,9 @@ namespace faultline::model {
 class ModelProcess final : public ModelChannel {
  public:
   // `gives_up` is polled during each wait. REQUIRES: there is a word, and SIGPIPE is ignored.
-  ModelProcess(std::vector<std::string> words, std::function<bool()> gives_up)
-      : words_(std::move(words)), gives_up_(std::move(gives_up)) {}
+  ModelProcess(std::vector<std::string> words, std::function<bool()> gives_up,
+               Duration answer_limit = std::chrono::seconds(10))
+      : words_(std::move(words)), gives_up_(std::move(gives_up)), answer_limit_(answer_limit) {}
   ~ModelProcess() override { end(); }
 
   Result<std::string> exchange(const std::string& line) override;
@@ -38,9 +39,11 @@ class ModelProcess final : public ModelChannel {
 
   const std::vector<std::string> words_;
   const std::function<bool()> gives_up_;
+  const Duration answer_limit_;  // It applies to every answer but the first.
   pid_t pid_ = 0;
   Descriptor input_, output_, errors_;
-  std::string unsent_, received_;
+  std::string outgoing_, received_;
+  std::size_t sent_ = 0;       // The bytes of outgoing_ that the program has been given.
   std::size_t announced_ = 0;  // Lines that exchange() need not send.
   std::string log_;            // The end of its standard error.
 };
@@ -49,6 +52,10 @@ class ModelProcess final : public ModelChannel {
 Result<VerifiedVerdict> check(const std::string& command, const History& history, const CheckOptions& options,
                               bool wants_certificate);
 Result<Verification> verify(const std::string& command, const History& history, const Certificate& certificate);
+Result<ProgramAbilities> abilities(const std::string& command, Duration time_limit = Duration::max());
+// Only `gives_up` ends the wait for the results, since their time depends on the history.
+Result<std::vector<PropertyResult>> check_properties(const std::string& command, const History& history,
+                                                     const Verdict& verdict, std::function<bool()> gives_up);
 Result<Proposal> propose(const std::string& command, std::uint64_t seed, std::uint64_t wanted);
 
 }  // namespace faultline::model

@@ -112,4 +112,8 @@ ModelStarter model_starter(std::string_view language) {
   return {.file = "model.py", .text = starter_text("model.py"), .command = "python3"};
 }
 
+ModelStarter properties_starter() {
+  return {.file = "properties.py", .text = starter_text("properties.py"), .command = "python3"};
+}
+
 }  // namespace faultline::systems

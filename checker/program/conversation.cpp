@@ -7,6 +7,9 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
+
+#include "check_request.hpp"
 
 namespace faultline::program {
 
@@ -37,6 +40,21 @@ std::optional<OperationKind> kind_named(const Value& word) {
   if (word == Value("write")) return OperationKind::write;
   if (word == Value("update")) return OperationKind::update;
   return std::nullopt;
+}
+
+std::optional<PropertyResult::State> property_state_named(const Value& word) {
+  if (word == Value("held")) return PropertyResult::State::held;
+  if (word == Value("broken")) return PropertyResult::State::broken;
+  if (word == Value("unknown")) return PropertyResult::State::unknown;
+  return std::nullopt;
+}
+
+// The name identifies a finding, so it has to pass through every format and command line unchanged.
+bool is_property_name(const Value& name) {
+  constexpr std::size_t longest = 64;
+  constexpr std::string_view allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
+  const std::string_view text = name.is_string() ? name.as_text() : "";
+  return !text.empty() && text.size() <= longest && text.find_first_not_of(allowed) == std::string_view::npos;
 }
 
 std::string request_line(std::int64_t id, const std::string& members) {
@@ -84,17 +102,40 @@ Value Conversation::ask(const std::string& members, std::initializer_list<std::s
   return std::move(parsed).value();
 }
 
+std::map<std::string, std::string, std::less<>> Conversation::read_claims(const Value& properties) const {
+  constexpr std::size_t most_properties = 100;
+  const char* const example = R"(name each property with its claim, as in {"no-loss":"No message is lost"})";
+  if (!properties.is_map() || properties.as_map().empty() || properties.as_map().size() > most_properties)
+    reject(fmt::format(R"("properties" is not an object with 1 to {} members)", most_properties), example);
+  std::map<std::string, std::string, std::less<>> claims;
+  for (const auto& [name, claim] : properties.as_map()) {
+    if (!is_property_name(name))
+      reject(clip(name.to_string(), 80) + " cannot be the name of a property",
+             "use up to 64 letters, digits, '-', '_' and '.'");
+    if (!claim.is_string() || claim.as_text().empty())
+      reject(fmt::format("the property {} has no claim", name.as_text()), example);
+    claims.emplace(name.as_text(), claim.as_text());
+  }
+  return claims;
+}
+
 Declaration Conversation::start() {
-  const Value answer = ask(start_request, {"state", "operations", "keyed"});
+  const Value answer = ask(start_request, {"state", "operations", "keyed", "properties"});
+  const Value* properties = member(answer, "properties");
   const Value* initial = member(answer, "state");
   const Value& operations = answer.get("operations");
   const Value& keyed = answer.get("keyed");
-  if (initial == nullptr) reject(R"(its answer has no "state")", "give the state before the first operation");
+  if (initial == nullptr && properties == nullptr)
+    reject(R"(its answer has no "state" and no "properties")",
+           "give the state before the first operation, or the properties that it checks on a whole history");
   if (!keyed.is_null() && !keyed.is_boolean()) reject(R"("keyed" is neither true nor false)");
+  Declaration declared{.initial = nullptr, .operations = {}, .is_keyed = keyed != Value(false)};
+  if (initial != nullptr) declared.initial = state_of(*initial);
+  if (properties != nullptr) declared.claims = read_claims(*properties);
+  if (initial == nullptr && operations.is_null()) return declared;
   const char* const example =
       R"(name each operation with its kind, as in {"get":"read","put":"write","swap":"update"})";
   if (!operations.is_map() || operations.as_map().empty()) reject(R"(its answer has no "operations")", example);
-  Declaration declared{.initial = state_of(*initial), .operations = {}, .is_keyed = keyed != Value(false)};
   for (const auto& [name, word] : operations.as_map()) {
     const auto kind = kind_named(word);
     if (!name.is_string() || !kind) reject("an operation is none of read, write and update", example);
@@ -106,8 +147,9 @@ Declaration Conversation::start() {
 void Conversation::restart() {
   channel_.restart();
   const Declaration again = start();
-  const bool is_same = *again.initial == *declaration_.initial && again.operations == declaration_.operations &&
-                       again.is_keyed == declaration_.is_keyed;
+  const auto initial_json = [](const Declaration& one) { return one.initial ? one.initial->json : std::string(); };
+  const bool is_same = initial_json(again) == initial_json(declaration_) && again.claims == declaration_.claims &&
+                       again.operations == declaration_.operations && again.is_keyed == declaration_.is_keyed;
   if (!is_same) contradict(start_request);
 }
 
@@ -167,6 +209,63 @@ std::vector<ProposedCall> Conversation::propose(std::uint64_t seed, std::uint64_
     calls.push_back({.f = std::string(f.as_text()), .value = proposed.get("value")});
   }
   return calls;
+}
+
+PropertyResult Conversation::read_result(const std::string& name, const Value& said, const History& history) const {
+  const auto require = [&](bool holds, std::string_view problem) {
+    if (holds) return;
+    reject(fmt::format("the property {} {}", name, problem),
+           R"(answer as in {"state":"held","count":12} or {"state":"broken","why":"7 came twice","operations":[3,8]})");
+  };
+  require(!said.is_null(), "has no result");
+  const auto state = property_state_named(said.get("state"));
+  require(state.has_value(), R"(has no "state" that is held, broken or unknown)");
+  constexpr std::array<std::string_view, 4> allowed{"state", "why", "count", "operations"};
+  for (const auto& [field, value] : said.as_map()) {
+    require(field.is_string() && std::ranges::count(allowed, field.as_text()) > 0,
+            "has the unknown member " + clip(field.to_string(), 60));
+  }
+  const Value &why = said.get("why"), &count = said.get("count"), &ids = said.get("operations");
+  require(why.is_null() || why.is_string(), R"(has a "why" that is no text)");
+  require(count.is_null() || (count.is_integer() && count.as_integer() >= 0),
+          R"(has a "count" that is no integer from 0)");
+  require(ids.is_null() || ids.is_list(), R"(has "operations" that are no list)");
+
+  PropertyResult result{
+      .name = name, .claim = declaration_.claims.at(name), .state = state.value_or(PropertyResult::State::unknown)};
+  if (why.is_string()) result.why = why.as_text();
+  if (count.is_integer()) result.count = static_cast<std::uint64_t>(count.as_integer());
+  if (ids.is_null()) return result;
+  require(ids.as_list().empty() || state != PropertyResult::State::held,
+          R"(is held, but has "operations" that break it)");
+  for (const Value& id : ids.as_list()) {
+    if (!id.is_integer() || id.as_integer() < 0 ||
+        static_cast<std::size_t>(id.as_integer()) >= history.operation_count())
+      reject(
+          fmt::format("the property {} names the operation {}, which does not exist", name, clip(id.to_string(), 60)),
+          R"(name each operation by its "id" in the request)");
+    result.operations.push_back(static_cast<OperationIndex>(id.as_integer()));
+  }
+  std::ranges::sort(result.operations);
+  result.operations.erase(std::ranges::unique(result.operations).begin(), result.operations.end());
+  return result;
+}
+
+std::vector<PropertyResult> Conversation::check(const History& history, std::string_view model) {
+  const Value answer = ask(check_request(history, model), {"properties"});
+  const Value& properties = answer.get("properties");
+  if (!properties.is_map())
+    reject(R"(its answer has no object "properties")",
+           R"(give each property's result, as in {"no-loss":{"state":"held"}})");
+  for (const auto& [name, said] : properties.as_map()) {
+    if (!name.is_string() || !declaration_.claims.contains(name.as_text()))
+      reject("it did not declare the property " + clip(name.to_string(), 80), "add it to the answer to `start`");
+  }
+  std::vector<PropertyResult> results;
+  results.reserve(declaration_.claims.size());
+  for (const auto& [name, claim] : declaration_.claims)
+    results.push_back(read_result(name, properties.get(name), history));
+  return results;
 }
 
 }  // namespace faultline::program

@@ -32,9 +32,10 @@ enum class OperationKind : std::uint8_t { read, write, update };
 
 // The answer to `start`.
 struct Declaration {
-  State initial;
+  State initial;  // It is null if the program has no `step`.
   std::map<std::string, OperationKind, std::less<>> operations;
   bool is_keyed = true;
+  std::map<std::string, std::string, std::less<>> claims = {};  // The claim of each property, by its name.
 };
 
 // The answer to `step`.
@@ -60,6 +61,8 @@ class Conversation {
   void announce(std::vector<std::string> requests);
   // One block of operations, whose numbers begin at `first`.
   std::vector<ProposedCall> propose(std::uint64_t seed, std::uint64_t first);
+  // The result of each declared property, in the order of their names.
+  std::vector<PropertyResult> check(const History& history, std::string_view model);
 
   // Reports that the program has answered this request in two ways.
   [[noreturn]] static void contradict(std::string_view request);
@@ -68,6 +71,8 @@ class Conversation {
 
  private:
   Declaration start();
+  [[nodiscard]] std::map<std::string, std::string, std::less<>> read_claims(const Value& properties) const;
+  [[nodiscard]] PropertyResult read_result(const std::string& name, const Value& said, const History& history) const;
   Value ask(const std::string& members, std::initializer_list<std::string_view> allowed);
   [[noreturn]] void reject(const std::string& problem, std::string remedy = {}) const;
 

@@ -16,6 +16,7 @@ namespace faultline {
 namespace {
 
 Result<void> refuse_undeclared(const History& history, const program::Declaration& declared) {
+  if (declared.operations.empty()) return {};
   for (OperationIndex o = 0; o < history.operation_count(); ++o) {
     const std::string& f = history.functions()[history.operation_function(o)];
     if (!declared.operations.contains(f)) {
@@ -47,11 +48,26 @@ VerifiedVerdict stopped_verdict(const History& history, const CheckOptions& opti
   return {.verdict = std::move(verdict), .warnings = {warning}};
 }
 
+VerifiedVerdict verdict_without_step(const History& history) {
+  Verdict verdict;
+  verdict.kind = VerdictKind::valid;
+  verdict.model = program_model;
+  verdict.engine = properties_engine;
+  verdict.operations = history.operation_count();
+  return {.verdict = std::move(verdict)};
+}
+
 std::optional<ProposedCall> first_that(bool changes, program::Conversation& conversation, const Proposal& proposal) {
   constexpr std::size_t most_tried = 10 * proposal_block;
   const program::State& initial = conversation.declaration().initial;
   for (std::size_t i = 0; i < std::min(most_tried, proposal.operations.size()); ++i) {
     const ProposedCall& proposed = proposal.operations[i];
+    if (!initial) {
+      // Without `step`, only the declaration says what an operation does.
+      const bool reads = conversation.declaration().operations.at(proposed.f) == program::OperationKind::read;
+      if (reads != changes) return proposed;
+      continue;
+    }
     const Call call{.f = proposed.f, .input = proposed.value, .output = {}, .result_known = false};
     const program::State next = conversation.step(initial, call).next;
     if (next && (*next != *initial) == changes) return proposed;
@@ -67,11 +83,38 @@ bool is_overdue(const CheckOptions& options) {
          (options.elapsed && options.elapsed() - grace > options.time_limit);
 }
 
+Result<ProgramAbilities> abilities_of_program(ModelChannel& channel) {
+  try {
+    const program::Conversation conversation(channel);
+    const program::Declaration& declared = conversation.declaration();
+    return ProgramAbilities{.has_step = declared.initial != nullptr, .has_operations = !declared.operations.empty()};
+  } catch (const program::Failure& failure) {
+    return failure.error;
+  }
+}
+
+Result<std::vector<PropertyResult>> check_properties_with_program(const History& history, const Verdict& verdict,
+                                                                  ModelChannel& channel) {
+  try {
+    program::Conversation conversation(channel);
+    const bool has_step = conversation.declaration().initial != nullptr;
+    const bool has_used_step = verdict.model == program_model && !rests_on_properties(verdict);
+    if (has_step && !has_used_step)
+      return Error::environment(R"(the model program has a "state", but the history was not checked with its steps)",
+                                R"(beside a built-in model, it may declare "properties" but no "state")");
+    if (conversation.declaration().claims.empty()) return std::vector<PropertyResult>();
+    return conversation.check(history, verdict.model);
+  } catch (const program::Failure& failure) {
+    return failure.error;
+  }
+}
+
 Result<VerifiedVerdict> check_with_program(const History& history, ModelChannel& channel, CheckOptions options,
                                            bool wants_certificate) {
   try {
     const auto rules = std::make_shared<program::ProgramRules>(channel, options);
     if (auto declared = refuse_undeclared(history, rules->declaration()); !declared) return declared.error();
+    if (!rules->declaration().initial) return verdict_without_step(history);
     CheckOptions of_search = options;
     of_search.threads = 1;
     if (options.memory_limit != UINT64_MAX)
@@ -97,6 +140,9 @@ Result<Verification> verify_with_program(const History& history, const Certifica
   const CheckOptions unlimited;
   try {
     const auto rules = std::make_shared<program::ProgramRules>(channel, unlimited);
+    if (!rules->declaration().initial)
+      return Error::bad_input("this model program has only properties, which have no certificate",
+                              "name the program that the certificate was made with");
     const PlainModel model(program_model, rules);
     // The first pass only collects the answers that those of the second are compared with.
     rules->start_verifying([&] { (void)verify_with(model, history, certificate, {}).ok(); });
@@ -113,6 +159,9 @@ Result<Proposal> propose_operations(ModelChannel& channel, std::uint64_t seed, s
   try {
     program::Conversation conversation(channel);
     const program::Declaration& declared = conversation.declaration();
+    if (declared.operations.empty())
+      return Error::bad_input("the model program declares no operations, so it cannot be the workload",
+                              R"(choose a built-in --workload, or add "operations" to its answer to `start`)");
     if (!declared.is_keyed && wanted > most_on_one_object) {
       return Error::bad_input(fmt::format("a run on one object can have at most {} operations", most_on_one_object),
                               "lower --rate or --time-limit");

@@ -6,9 +6,11 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include <faultline/verified.hpp>
 
+#include "property_result.hpp"
 #include "proposal.hpp"
 
 namespace faultline {
@@ -34,7 +36,18 @@ class ModelChannel {
 // which the search ends by itself and keeps what it has found.
 bool is_overdue(const CheckOptions& options);
 
-// As check_and_verify().
+// What a program declares in its answer to `start`. One without `step` has properties.
+struct ProgramAbilities {
+  bool has_step = false, has_operations = false;
+};
+Result<ProgramAbilities> abilities_of_program(ModelChannel& channel);
+
+// The results of the program's properties on a history that has this verdict. There is at least one, unless the verdict
+// comes from the program's own `step`.
+Result<std::vector<PropertyResult>> check_properties_with_program(const History& history, const Verdict& verdict,
+                                                                  ModelChannel& channel);
+
+// As check_and_verify(). It does not check the program's properties; see rests_on_properties().
 Result<VerifiedVerdict> check_with_program(const History& history, ModelChannel& channel, CheckOptions options,
                                            bool wants_certificate);
 // As verify(). REQUIRES: the certificate's model is `program`.

@@ -24,6 +24,10 @@ enum class Origin : std::uint8_t {
   simulator  // a detector inside a simulated run
 };
 
+// The class of a property that a model program calls broken. Its signature is the property's name. Like a finding of the
+// nodes it is not proved, and is_of_nodes() holds for it.
+inline constexpr std::string_view broken_property_class = "broken-property";
+
 struct Finding {
   std::string detector;  // its class: "stale-read", "crashed"; of the simulator "I:SMS", "L"
   std::string sentence;
@@ -52,9 +56,11 @@ struct Finding {
   std::string outlier = {};                             // the one node that differs, if all others agree
   std::shared_ptr<const RuleViolation> violation = {};  // of the class `broken-rule`, unless it was read from a result
   std::string own_cause = {};                           // of a symptom that a campaign has filed under a broken rule
+  std::vector<OperationIndex> operations = {};          // those that a model program names for a broken property
 
   // Programs written for version 0.1 mark such a finding by its signature alone.
   [[nodiscard]] bool is_of_nodes() const { return origin == Origin::nodes || !signature.empty(); }
+  [[nodiscard]] bool is_of_program() const { return detector == broken_property_class; }
 };
 
 // The findings in the SystemEvents of a history, the earliest first, with the invariants that its status samples

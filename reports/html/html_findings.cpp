@@ -5,6 +5,8 @@
 
 #include "html_broken_rule.hpp"
 #include "html_parts.hpp"
+#include "pictures/timeline_svg.hpp"
+#include "properties/program_properties.hpp"
 #include "run/experience.hpp"
 #include "story.hpp"
 #include "words.hpp"
@@ -38,7 +40,19 @@ void write_stack(HtmlWriter& html, const Finding& finding) {
   if (is_folded) html.close("details");
 }
 
-void write_observations(HtmlWriter& html, const Finding& finding) {
+void draw_named_operations(HtmlWriter& html, const History& history, const Finding& finding) {
+  if (finding.operations.empty()) return;
+  const Anomaly named = as_anomaly(finding);
+  const std::string wide = "property-" + finding.signature + "-wide";
+  const std::string narrow = "property-" + finding.signature + "-narrow";
+  html.open("figure", {{"class", "picture"}, {"tabindex", "0"}});
+  draw_timeline(html, history, named, {.width = 752, .id = wide, .class_name = "wide"});
+  draw_timeline(html, history, named, {.width = 368, .id = narrow, .class_name = "narrow"});
+  html.close("figure");
+}
+
+void write_observations(HtmlWriter& html, const History& history, const Finding& finding) {
+  draw_named_operations(html, history, finding);
   write_excerpt(html, finding);
   write_stack(html, finding);
   if (finding.consequences.empty()) return;
@@ -68,7 +82,7 @@ void write_leading_rule(HtmlWriter& html, const ReportInput& input) {
 
 void write_node_evidence(HtmlWriter& html, const ReportInput& input) {
   const Finding* first = leading_node_finding(input);
-  if (first != nullptr && !first->violation) write_observations(html, *first);
+  if (first != nullptr && !first->violation) write_observations(html, *input.history, *first);
 }
 
 void write_node_findings(HtmlWriter& html, const ReportInput& input) {
@@ -93,7 +107,7 @@ void write_node_findings(HtmlWriter& html, const ReportInput& input) {
       write_rule_evidence(html, *finding->violation,
                           {.consequences = finding->consequences, .history_link = link_to_history(input)});
     } else {
-      write_observations(html, *finding);
+      write_observations(html, *input.history, *finding);
     }
     html.close("details").close("li");
   }

@@ -3,11 +3,13 @@
 #include <faultline/formats.hpp>
 
 #include <algorithm>
+#include <deque>
 #include <limits>
 #include <optional>
 #include <unordered_map>
 
 #include "json_writer.hpp"
+#include "properties/program_properties.hpp"
 #include "run/faults.hpp"
 #include "run/node_state.hpp"
 #include "story.hpp"
@@ -128,7 +130,13 @@ void write_operations(JsonWriter& json, std::string_view name, const std::vector
 
 void write_anomalies(JsonWriter& json, const ReportInput& input, const Carried& carried) {
   json.key("anomalies").open_list();
-  const std::vector<const Anomaly*> anomalies = ordered_anomalies(input);
+  std::vector<const Anomaly*> anomalies = ordered_anomalies(input);
+  std::deque<Anomaly> of_program;
+  for (const Finding& finding : input.observed) {
+    if (finding.operations.empty()) continue;
+    const bool leads = &finding == leading_node_finding(input);
+    anomalies.insert(leads ? anomalies.begin() : anomalies.end(), &of_program.emplace_back(as_anomaly(finding)));
+  }
   const std::size_t count = std::min(max_anomalies, anomalies.size());
   for (std::size_t i = 0; i < count; ++i) {
     const Anomaly& anomaly = *anomalies[i];

@@ -61,15 +61,21 @@ std::unordered_set<std::uint32_t> failed_keys(const ReportInput& input) {
 
 void carry_operations_of_anomalies(const ReportInput& input, PageSelection& selection) {
   if (!input.verdict) return;
-  for (const Anomaly& anomaly : input.verdict->anomalies) {
-    for (const auto* list : {&anomaly.core, &anomaly.context}) {
-      for (const OperationIndex o : *list) {
-        if (o >= selection.carried.size() || selection.carried[o]) continue;
-        selection.carried[o] = true;
-        ++selection.operations;
-      }
+  const auto carry = [&selection](std::span<const OperationIndex> operations) {
+    for (const OperationIndex o : operations) {
+      if (o >= selection.carried.size() || selection.carried[o]) continue;
+      selection.carried[o] = true;
+      ++selection.operations;
     }
+  };
+  for (const Anomaly& anomaly : input.verdict->anomalies) {
+    carry(anomaly.core);
+    carry(anomaly.context);
   }
+  // A model program may name every operation of the history.
+  constexpr std::size_t most_named = 2'000;
+  for (const Finding& finding : input.observed)
+    carry(std::span(finding.operations).first(std::min(finding.operations.size(), most_named)));
 }
 
 }  // namespace

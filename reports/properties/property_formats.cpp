@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "program_properties.hpp"
 #include "property_list.hpp"
 #include "text/escapes.hpp"
 #include "words.hpp"
@@ -64,6 +65,8 @@ std::vector<std::string> property_details(const Property& property) {
   } else if (!property.lack.empty() && property.gaps.empty()) {
     lines.push_back("not tested: " + spoken(property.lack));
   }
+  if (is_of_program(property) && property.state() != Property::State::not_tested)
+    lines.back() += fmt::format("; {}", program_basis);
   const bool has_unshown_outage = property.id == "outage" && property.state() != Property::State::held;
   if (has_unshown_outage && property.slowest > Duration() && !lines.empty())
     lines.back() += "; " + property_evidence(property);

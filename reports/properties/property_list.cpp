@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "campaign/campaign_words.hpp"
+#include "program_properties.hpp"
 #include "run/goal_list.hpp"
 #include "story.hpp"
 #include "words.hpp"
@@ -48,13 +49,18 @@ void add_gaps(std::vector<Property>& list, const std::vector<TestGoal>& goals) {
 
 // A write that the checker has proved lost is also an anomaly of the history.
 void add_finding(std::vector<Property>& list, const Finding& finding, const std::string& text) {
-  Property& broken = property_in(list, property_of(finding));
+  const std::string id =
+      finding.is_of_program() ? std::string(program_id_prefix) + finding.signature : std::string(property_of(finding));
+  Property& broken = property_in(list, id);
   broken.findings.push_back(text);
   if (!finding.is_of_nodes() && broken.id == "durability") property_in(list, "consistency").findings.push_back(text);
 }
 
 // `report` checks a history again, so the stored verdict on it does not count.
 void add_history_verdict(std::vector<Property>& list, const ReportInput& input) {
+  if (has_only_properties(input)) return;
+  if (std::ranges::count(list, "consistency", &Property::id) == 0)
+    list.insert(list.begin(), usual_property("consistency"));
   const bool is_valid = input.verdict->kind == VerdictKind::valid;
   property_in(list, "consistency") = {.id = "consistency",
                                       .claim = consistency_claim(input),
@@ -114,7 +120,8 @@ std::vector<Property> run_properties(const ReportInput& input) {
   std::vector<Property> list = input.properties;
   add_history_verdict(list, input);
   const std::vector<Finding> found = findings(input);
-  for (const Finding& finding : found) add_finding(list, finding, outside(finding.detector));
+  for (const Finding& finding : found)
+    add_finding(list, finding, outside(finding.is_of_program() ? finding.signature : finding.detector));
   if (Property& consistency = property_in(list, "consistency");
       input.verdict->kind == VerdictKind::invalid && consistency.findings.empty() && !found.empty())
     consistency.findings.push_back(outside(found.front().detector));  // The anomalies follow from that finding.

@@ -9,7 +9,8 @@
 
 namespace faultline::reports {
 
-// The whole list of a live run whose history was checked. It is empty for any other input.
+// The whole list of a live run whose history was checked, or of a file with a program's properties. It is empty for
+// any other input.
 std::vector<Property> run_properties(const ReportInput& input);
 // The properties that make a result without findings unknown, of any input. It does not read the operations.
 std::vector<Property> undecided_properties(const ReportInput& input);

@@ -5,6 +5,7 @@
 #include <faultline/identity.hpp>
 #include <faultline/outcome.hpp>
 
+#include "properties/program_properties.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
@@ -71,7 +72,7 @@ int exit_code(const ReportInput& input) { return exit_code(outcome_of(input)); }
 
 RunOutcome outcome_of(const ReportInput& input) {
   RunOutcome outcome{.is_interrupted = input.ending == Ending::interrupted};
-  if (input.verdict) outcome.history_verdict = input.verdict->kind;
+  if (input.verdict) outcome.history_verdict = reports::history_verdict(input);
   if (input.run) outcome.directory = input.run->directory;
   const VerdictKind kind = reports::effective_verdict(input);
   if (kind == VerdictKind::invalid) outcome.findings = reports::findings(input);

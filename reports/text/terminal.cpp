@@ -81,6 +81,9 @@ std::string cause_lines(const Finding& finding, const Painter& paint) {
     text += paint.dim("message:") + " " + outside(join(finding.evidence, " "), 500) + "\n";
   if (const std::string advice = advice_line(finding); !advice.empty())
     text += paint.dim("advice:") + " " + advice + "\n";
+  if (finding.is_of_program()) {
+    for (const std::string& line : finding.evidence) text += paint.dim("  |") + " " + outside(line, 500) + "\n";
+  }
   for (const std::string& line : top_of_stack(finding, most_frames)) text += paint.dim("  |") + " " + line + "\n";
   for (const std::string& sentence : finding.consequences)
     text += paint.dim("consequence:") + " " + spoken(sentence) + "\n";

@@ -43,6 +43,7 @@
 
 #include "isolation.hpp"
 #include "json_writer.hpp"
+#include "properties/program_properties.hpp"
 #include "properties/property_list.hpp"
 #include "run/goal_list.hpp"
 #include "story.hpp"
@@ -299,8 +300,9 @@ void write_consistency(JsonWriter& json, const ReportInput& input) {
   json.close();
 }
 
-std::string_view origin_field(Origin origin) {
-  switch (origin) {
+std::string_view origin_field(const Finding& finding) {
+  if (finding.is_of_program()) return "program";
+  switch (finding.origin) {
     case Origin::history: return "history";
     case Origin::nodes: return "nodes";
     case Origin::simulator: return "simulator";
@@ -314,11 +316,11 @@ void write_findings(JsonWriter& json, const ReportInput& input) {
     for (const std::string& text : texts) json.string(outside(text, 500));
     json.close();
   };
-  json.key("history_verdict").text_or_null(input.verdict ? to_string(input.verdict->kind) : "");
+  json.key("history_verdict").text_or_null(input.verdict ? to_string(history_verdict(input)) : "");
   json.key("findings").open_list();
   for (const Finding& finding : findings(input)) {
     json.open_object().key("class").string(finding.detector).key("cause").string(finding.cause);
-    json.key("origin").string(origin_field(finding.origin)).key("sentence").string(finding.sentence);
+    json.key("origin").string(origin_field(finding)).key("sentence").string(finding.sentence);
     json.key("count").number(finding.count);
     if (!finding.key.is_null()) write_key_value(json.key("key"), finding.key);
     if (finding.is_of_nodes() || !finding.nodes.empty()) write_texts("nodes", finding.nodes);
@@ -327,6 +329,12 @@ void write_findings(JsonWriter& json, const ReportInput& input) {
       json.key("signature").string(finding.signature);
       if (!finding.fault_before.empty()) json.key("fault_before").string(finding.fault_before);
       write_texts("evidence", finding.evidence);
+    }
+    if (finding.is_of_program()) {
+      json.key("operations").open_list();
+      for (std::size_t i = 0; i < std::min(finding.operations.size(), max_operations); ++i)
+        write_operation(json, *input.history, finding.operations[i], true);
+      json.close();
     }
     if (!finding.symptom_of.empty()) json.key("symptom_of").string(finding.symptom_of);
     if (!finding.stack.empty()) write_texts("stack", finding.stack);

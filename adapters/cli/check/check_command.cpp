@@ -12,11 +12,13 @@
 #include "commands.hpp"
 #include "fields_option.hpp"
 #include "judge.hpp"
+#include "model_option.hpp"
 #include "options/units.hpp"
 #include "reading/guesses.hpp"
 #include "reading/misreading.hpp"
 #include "reading/unchecked.hpp"
 #include "reports/causes/broken_rules.hpp"
+#include "reports/properties/program_properties.hpp"
 #include "store_directory.hpp"
 
 namespace faultline::cli {
@@ -76,6 +78,28 @@ std::vector<Finding> observed_in(const History& history, const Verdict& verdict,
   return node_findings(history, std::move(events));
 }
 
+// A program that fails is an error, unless that would hide a violation.
+Result<void> add_properties_of_program(ReportInput& input, const Settings& given, Console& console) {
+  if (reports::has_only_properties(input)) {
+    input.unchecked.clear();
+    if (!given.given("model")) console.note("only the program's properties are checked; --model adds a built-in model");
+    if (given.given("certificate")) console.note("no certificate is written: a program's properties have none");
+  }
+  const auto answered = runner::judge_properties(input, given.text("model-program"), console);
+  if (answered) return {};
+  if (exit_code(input) != invalid_exit) return answered.error();
+  console.error(answered.error().to_string());
+  return {};
+}
+
+void name_requested_files(const Settings& settings, ReportInput& input) {
+  for (auto [option, target] : {std::pair{"report", &input.report_path},
+                                {"minimal", &input.minimal_path},
+                                {"certificate", &input.certificate_path}}) {
+    if (settings.given(option)) *target = settings.text(option);
+  }
+}
+
 struct Checked {
   int exit = 0;
   std::string json;
@@ -99,7 +123,8 @@ Checked without_memory(const std::string& path, const Settings& settings, Consol
 }
 
 // Judges one history; several paths are its parts.
-Result<Checked> check_one(std::vector<std::string> paths, const Settings& settings, Console& console) {
+Result<Checked> check_one(std::vector<std::string> paths, const Settings& given, Console& console) {
+  const Settings settings = settings_of_model(given);
   for (std::string& path : paths) {
     auto file = history_file(path);
     if (!file) return file.error();
@@ -111,7 +136,7 @@ Result<Checked> check_one(std::vector<std::string> paths, const Settings& settin
   auto loaded = load(paths, settings, limits, console);
   if (!loaded) return loaded.error();
   const auto& [read, model, unfinished, layout] = loaded.value();
-  ReportInput input{.history = &read.history, .source = path, .model_options = meaning_of(settings)};
+  ReportInput input{.history = &read.history, .source = path, .model_options = meaning_of(given)};
   input.seconds_parse = since.elapsed();
   const bool want_certificate = settings.given("certificate") || settings.given("report");
   CheckOptions options = check_options(settings, read.format);
@@ -153,16 +178,13 @@ Result<Checked> check_one(std::vector<std::string> paths, const Settings& settin
   if (const auto twins = twin_keys(read.remarks); twins && untested(judgement.verdict)) return in_file(path, *twins);
   input.verdict = std::move(judgement.verdict);
   input.observed = observed_in(read.history, *input.verdict, settings, console);
-  reports::add_broken_rules(input);
   input.certificate_verified = judgement.certificate_verified;
-  if (interrupts() > 0) input.ending = Ending::interrupted;
   input.time_limit = limits.time;
   input.memory_limit = limits.memory;
-  for (auto [option, target] : {std::pair{"report", &input.report_path},
-                                {"minimal", &input.minimal_path},
-                                {"certificate", &input.certificate_path}}) {
-    if (settings.given(option)) *target = settings.text(option);
-  }
+  if (const auto added = add_properties_of_program(input, given, console); !added) return added.error();
+  reports::add_broken_rules(input);
+  if (interrupts() > 0) input.ending = Ending::interrupted;
+  name_requested_files(settings, input);
   if (settings.flag("durable")) input.model_options += input.model_options.empty() ? "--durable" : " --durable";
   // The minimal history, if there is one, is what the reproduce command judges.
   if (!input.minimal_path.empty() && !input.verdict->anomalies.empty())
@@ -181,6 +203,7 @@ Result<Checked> check_one(std::vector<std::string> paths, const Settings& settin
 
 // Each client may have recorded a file of its own.
 bool pass_together(const Settings& settings) {
+  if (settings.given("model-program")) return false;
   constexpr Duration patience = std::chrono::seconds(5);
   auto options = history_options(settings);
   const auto is_file = [](const std::string& path) {

@@ -3,9 +3,20 @@
 #include <fmt/format.h>
 
 #include "adapters/model/command.hpp"
+#include "adapters/model/process.hpp"
 #include "checker/cumulative/cumulative.hpp"
 
 namespace faultline::cli {
+
+Settings settings_of_model(Settings given) {
+  const bool names_built_in = given.given("model") ? given.text("model") != program_model : given.given("consistency");
+  if (!names_built_in || !given.given("model-program")) return given;
+  const auto abilities =
+      model::abilities(given.text("model-program"), given.optional_duration("time-limit").value_or(Duration::max()));
+  // check_model_options() refuses a second model. A program that does not start is reported with its properties.
+  if (!abilities || !abilities.value().has_step) given.unset("model-program");
+  return given;
+}
 
 Result<void> check_model_options(const Settings& settings) {
   const bool is_named = settings.text("model") == program_model;
@@ -16,8 +27,9 @@ Result<void> check_model_options(const Settings& settings) {
   }
   for (const std::string_view name : {"model", "consistency", "initial", "returns", "capacity", "least-first"}) {
     if (settings.given(name) && !(name == "model" && is_named)) {
-      return Error::bad_input(fmt::format("--{} cannot be used with --model-program", name),
-                              "remove it: the program alone defines the model");
+      return Error::bad_input(
+          fmt::format("--{} cannot be used with --model-program", name),
+          "remove it: the program alone defines the model, unless it has no `state` and --model names one");
     }
   }
   const auto words = model::words_of(settings.text("model-program"));

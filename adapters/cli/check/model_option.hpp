@@ -8,6 +8,10 @@
 
 namespace faultline::cli {
 
+// The options with which `check` or `shrink` reads a history and checks it against its model. If a built-in model is
+// named beside the program, they lack --model-program, so that this model gives the verdict that it would give alone.
+Settings settings_of_model(Settings given);
+
 // Bad input if the options of `check` or `shrink` name a model program and something that only other models take.
 Result<void> check_model_options(const Settings& settings);
 

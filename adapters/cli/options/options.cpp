@@ -40,7 +40,7 @@ OptionSpec model_program_option(std::string help) {
 std::vector<OptionSpec> meaning_options() {
   return {
       {"model", text, "MODEL", "auto", "model to check the history against", model_choices()},
-      model_program_option("check against your own model, a program in any language"),
+      model_program_option("check your own model or properties, a program in any language"),
       consistency_option(),
       {"format", choice, "FORMAT", "auto", "file format of the history", formats},
       {"independent", flag, "", "", "read every client value as [key value]; usually detected without this option", ""},
@@ -153,6 +153,7 @@ std::vector<OptionSpec> init_options() {
        "language of the client; http and lines map operations to requests, without a program", language_choices()},
       {"proto", text, "FILE", "", "with --client grpc: the .proto file of the service", ""},
       {"model", choice, "LANGUAGE", "", "also write a model program in this language", "python|go"},
+      {"properties", flag, "", "", "also write a model program with example rules about a whole history", ""},
       {"decoder", flag, "", "", "also write a decoder program for the messages between nodes", ""},
       {"bare", flag, "", "", "omit the example server", ""},
       {"from", text, "SOURCE", "",
@@ -214,7 +215,7 @@ std::vector<OptionSpec> run_options() {
        ""},
       {"allow-no-effect", flag, "", "", "pass although the command, an action or the marks had no visible effect", ""},
       {"workload", choice, "WORKLOAD", "register", "workload that the clients run", live.workloads},
-      model_program_option("with --system: your own model, a program that also proposes the operations"),
+      model_program_option("your own model or properties, a program that may also propose the operations"),
       consistency_option(),
       {"mvcc", list, "NAME=VALUE,…", "", "mvcc: pin settings that are random per seed; also --set mvcc.NAME=VALUE", ""},
       {"maelstrom", list, "NAME=VALUE,…", "",

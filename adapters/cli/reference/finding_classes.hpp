@@ -47,6 +47,9 @@ inline constexpr ReferenceRow finding_classes[] = {
      "The revisions in etcd's replies contradict each other. Signature: `went back` or `used twice`"},
     {"Nodes of a live run", "asserted",
      "The system or a `check` command reports a broken property. Signature: the property's name, or the command"},
+    {"Model programs", "broken-property",
+     "A model program says that one of its properties is broken. There is no certificate. Signature: the property's "
+     "name"},
     {"Linearizability", "stale-read", "A read returned a value that had been overwritten before the read began"},
     {"Linearizability", "lost-write", "An acknowledged write is missing, and no operation sees it again"},
     {"Linearizability", "inversion", "A read returned an older value than an earlier read had"},

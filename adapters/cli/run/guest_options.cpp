@@ -67,6 +67,7 @@ deterministic::GuestRun guest_run_of(Settings settings, const runner::RunConfig&
   settings.set("threads", "1");
   settings.set("memory-limit", "256MiB");
   settings.set("check-time-limit", "1ms");
+  if (!config.proposed) settings.unset("model-program");
   guest.toml = settings.to_toml();
   return guest;
 }

@@ -45,6 +45,20 @@ Result<void> check_requests(const systems::Description& system, const Proposal& 
   return {};
 }
 
+Result<void> settle_program_workload(Settings& settings) {
+  if (!settings.is_described())
+    return Error::bad_input(
+        "--model-program requires --system: the clients of built-in targets know only their workloads",
+        "`faultline init NAME --model python` writes a description, a client and a model");
+  if (settings.given("consistency") || settings.flag("online")) {
+    return Error::bad_input(
+        fmt::format("--{} cannot be used with --model-program", settings.flag("online") ? "online" : "consistency"),
+        "remove it: the program checks its own operations, after the run");
+  }
+  settings.set("workload", std::string(program_workload.name));
+  return {};
+}
+
 }  // namespace
 
 Result<void> settle_only_key(const systems::Description& system, runner::RunConfig& config) {
@@ -64,30 +78,26 @@ Result<void> settle_only_key(const systems::Description& system, runner::RunConf
 
 Result<void> settle_model_program(Settings& settings) {
   const bool is_named = settings.text("workload") == program_workload.name;
-  if (!settings.given("model-program") && settings.given("system") && (is_named || !settings.given("workload"))) {
-    if (const std::string command = model_of_description(settings); !command.empty())
-      settings.set("model-program", command);
-  }
-  if (!settings.given("model-program")) {
+  const bool is_given = settings.given("model-program");
+  std::string command = settings.text("model-program");
+  if (!is_given && settings.given("system")) command = model_of_description(settings);
+  if (!is_given && command.empty()) {
     if (!is_named) return {};
     return Error::bad_input("--workload program requires --model-program",
                             R"(give its command, as in --model-program "python3 model.py")");
   }
-  if (!settings.is_described())
-    return Error::bad_input(
-        "--model-program requires --system: the clients of built-in targets know only their workloads",
-        "`faultline init NAME --model python` writes a description, a client and a model");
-  if (settings.given("workload") && !is_named)
-    return Error::bad_input("--workload cannot be used with --model-program", "remove it: the program is the workload");
-  if (settings.given("consistency") || settings.flag("online")) {
-    return Error::bad_input(
-        fmt::format("--{} cannot be used with --model-program", settings.flag("online") ? "online" : "consistency"),
-        "remove it: a model program checks linearizability, after the run");
-  }
-  if (const auto words = model::words_of(settings.text("model-program")); !words) return words.error();
-  settings.set("workload", std::string(program_workload.name));
-  settings.set("model-program", model::anchored(settings.text("model-program"), model_directory(settings)));
-  return {};
+  command = model::anchored(command, model_directory(settings));
+  const auto abilities = model::abilities(model::located(command, model_directory(settings)));
+  if (!abilities) return abilities.error();
+  const bool names_built_in = settings.given("workload") && !is_named;
+  // A description's program with operations of its own knows nothing about the description's other workloads.
+  if (names_built_in && !is_given && abilities.value().has_operations) return {};
+  if (names_built_in && abilities.value().has_step)
+    return Error::bad_input("--workload cannot be used with --model-program",
+                            "remove it: a program with a `state` is the workload");
+  settings.set("model-program", command);
+  const bool is_workload = is_named || (!names_built_in && abilities.value().has_operations);
+  return is_workload ? settle_program_workload(settings) : Result<void>();
 }
 
 Result<void> add_proposed_workload(const Settings& settings, runner::RunConfig& config) {
@@ -95,6 +105,7 @@ Result<void> add_proposed_workload(const Settings& settings, runner::RunConfig& 
   systems::Description& description = *config.system.description;
   for (auto& file : model::files_named(settings.text("model-program"), model_directory(settings)))
     description.own_files.insert(std::move(file));
+  if (!is_proposed(config.workload)) return {};
 
   // Operations come at random intervals, so a run may have a few more than its rate says. The last keys stay unfinished.
   constexpr double margin = 1.1, most = 1e12;

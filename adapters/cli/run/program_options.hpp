@@ -1,4 +1,4 @@
-// A live run with --model-program, whose workload is `program`.
+// A live run with --model-program, which is either the workload `program` or checks properties beside another.
 #pragma once
 
 #include "adapters/runner/run_config.hpp"

@@ -158,6 +158,22 @@ std::vector<Finding> available_faults(const Settings& doctor, const Examination&
   return findings;
 }
 
+// A property may need the faults or the final reads of a real run, so one that does not hold here is only a warning.
+Finding examine_properties(const std::string& command, const History& history, const Verdict& verdict) {
+  const auto results = model::check_properties(command, history, verdict, [since = Stopwatch()] {
+    return interrupts() > 0 || since.elapsed() > std::chrono::minutes(1);
+  });
+  if (!results) return {Finding::State::wrong, "model", results.error().message, results.error().remedy};
+  for (const PropertyResult& result : results.value()) {
+    if (result.state == PropertyResult::State::held) continue;
+    const char* const state = result.state == PropertyResult::State::broken ? "broken" : "unknown";
+    return {Finding::State::degraded, "model",
+            fmt::format("without any fault, the property {} is {}", result.name, state),
+            "`faultline run --nemesis none` shows why"};
+  }
+  return {Finding::State::ok, "model", fmt::format("the system agrees with it on {} operations", proposal_block), {}};
+}
+
 // Without faults and concurrency, a disagreement is most likely a mistake in the model or in the client.
 Finding examine_model(const runner::RunConfig& run, live::Target& target) {
   std::vector<Event> invocations;
@@ -181,7 +197,7 @@ Finding examine_model(const runner::RunConfig& run, live::Target& target) {
       return {Finding::State::degraded, "model",
               fmt::format("no {} succeeded: {}", Value(f).to_string(), error->to_string()), "check its request"};
   }
-  return {Finding::State::ok, "model", fmt::format("the system agrees with it on {} operations", proposal_block), {}};
+  return examine_properties(run.check.model_program, history.value(), checked.value().verdict);
 }
 
 Examination examine_started(const Settings& doctor, const runner::RunConfig& run, live::Target& target) {

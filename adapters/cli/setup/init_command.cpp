@@ -120,6 +120,16 @@ std::vector<std::string> guesses_about(const NodeServices& services, bool are_na
   return guesses;
 }
 
+Result<systems::ModelStarter> program_starter(const Settings& settings) {
+  if (!settings.given("model")) return systems::properties_starter();
+  if (settings.flag("properties"))
+    return Error::bad_input("--properties cannot be used with --model: a run has one model program",
+                            "choose one; a model can be given properties later");
+  if (settings.text("client") == "http" || settings.text("client") == "lines")
+    return Error::bad_input("--model needs a client program", "choose another --client than http or lines");
+  return systems::model_starter(settings.text("model"));
+}
+
 }  // namespace
 
 int init_command(const Settings& settings, Console& console) {
@@ -141,11 +151,10 @@ int init_command(const Settings& settings, Console& console) {
   if (!made) return fail(made.error(), console);
   systems::Texts files = settings.flag("decoder") ? systems::with_decoder(made.value()) : made.value();
   std::string model_option;
-  if (settings.given("model")) {
-    if (settings.text("client") == "http" || settings.text("client") == "lines")
-      return fail(Error::bad_input("--model needs a client program", "choose another --client than http or lines"),
-                  console);
-    const systems::ModelStarter starter = systems::model_starter(settings.text("model"));
+  if (settings.given("model") || settings.flag("properties")) {
+    const auto chosen = program_starter(settings);
+    if (!chosen) return fail(chosen.error(), console);
+    const systems::ModelStarter& starter = chosen.value();
     files[starter.file] = starter.text;
     const std::string path = (folder / starter.file).string();
     model_option = " --model-program " + shell_word(starter.command + " " + shell_word(path));

@@ -17,6 +17,7 @@
 #include "check/store_directory.hpp"
 #include "commands.hpp"
 #include "options/units.hpp"
+#include "reports/properties/program_properties.hpp"
 
 #include <faultline/workload.hpp>
 
@@ -83,7 +84,12 @@ void print_shrunk(const ReportInput& input, const std::string& minimal, Console&
 // Nothing was shrunk: what the check would say, and no file.
 void print_unshrunk(const ReportInput& input, Console& console) {
   std::string text = first_lines(render_terminal(input, console.style()), 2);
-  if (!input.observed.empty()) {
+  if (!input.observed.empty() && input.observed.front().is_of_program()) {
+    for (const std::string& line : input.observed.front().evidence) text += "  | " + line + "\n";
+    text +=
+        "A program's property is about the whole history, so no operation is removed; `shrink --faults` finds the "
+        "faults that it needs.\n";
+  } else if (!input.observed.empty()) {
     text += "No operations show this failure; `shrink --faults` finds the faults that it needs.\n";
   } else if (input.verdict->kind == VerdictKind::valid) {
     text += "Nothing to shrink.\n";
@@ -94,7 +100,7 @@ void print_unshrunk(const ReportInput& input, Console& console) {
 void print_json(const ReportInput& input, Console& console) {
   nlohmann::ordered_json object{
       {"schema", 1},
-      {"verdict", to_string(input.observed.empty() ? input.verdict->kind : VerdictKind::invalid)},
+      {"verdict", to_string(input.observed.empty() ? reports::history_verdict(input) : VerdictKind::invalid)},
       {"exit_code", exit_code(input)},
       {"source", input.source},
       {"model", input.verdict->model},
@@ -139,7 +145,7 @@ int shrink_command(const Settings& given, Console& console, const std::function<
   }
   auto source = source_of(given);
   if (!source) return fail(source.error(), console);
-  const Settings& settings = source.value().settings;
+  const Settings settings = settings_of_model(source.value().settings);
   const Stopwatch since;
   const Limits limits = limits_of(settings, "time-limit", since);
   auto loaded = load({source.value().history}, settings, limits, console);
@@ -164,6 +170,10 @@ int shrink_command(const Settings& given, Console& console, const std::function<
   input.memory_limit = limits.memory;
   input.verdict = std::move(judged.value().verdict);
   input.observed = node_findings(read.history);
+  if (input.verdict->anomalies.empty()) {
+    const auto answered = runner::judge_properties(input, source.value().settings.text("model-program"), console);
+    if (!answered) return fail(answered.error(), console);
+  }
   if (interrupts() > 0) input.ending = Ending::interrupted;
   auto& anomalies = input.verdict->anomalies;
   if (!anomalies.empty()) {

@@ -11,6 +11,7 @@
 
 #include "next_versions.hpp"
 #include "options/units.hpp"
+#include "workloads/proposed.hpp"
 
 namespace faultline::cli {
 namespace {
@@ -108,7 +109,8 @@ Result<void> settle_parameters(Settings& settings, const systems::Description& s
 }
 
 Result<void> settle_workload(Settings& settings, const systems::Description& system) {
-  if (settings.given("model-program")) return apply_defaults(settings, system, settings.text("workload"));
+  if (settings.given("model-program") && settings.text("workload") == program_workload.name)
+    return apply_defaults(settings, system, settings.text("workload"));
   std::vector<std::string> known;
   for (const WorkloadInfo& workload : system.workloads) known.emplace_back(workload.name);
   if (auto applied = apply_defaults(settings, system, ""); !applied) return applied;

@@ -15,6 +15,7 @@
 #include "options/catalogue.hpp"
 #include "options/choices.hpp"
 #include "options/units.hpp"
+#include "workloads/proposed.hpp"
 
 namespace faultline::cli {
 namespace {
@@ -72,7 +73,7 @@ Result<void> check_word(const Settings& settings, std::string_view option, std::
 }
 
 Result<void> check_workload(const Settings& settings, const live::TargetFacts& facts) {
-  if (settings.given("model-program")) return {};
+  if (settings.given("model-program") && settings.text("workload") == program_workload.name) return {};
   const auto models = split(facts.models, '|');
   std::vector<std::string> known = split(tests_maelstrom_nodes(settings) ? maelstrom_choices() : "", '|');
   for (const WorkloadInfo& info : workloads()) {

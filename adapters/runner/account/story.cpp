@@ -30,7 +30,8 @@ class AccountWriter {
   FindingAccount write(const Anomaly* anomaly, const Finding& finding) {
     const Instant last = history_.empty() ? Instant() : history_.time(static_cast<EventIndex>(history_.size() - 1));
     end_ = std::min(evident_at(finding), last);
-    if (anomaly != nullptr) add_operations(*anomaly);
+    if (anomaly != nullptr) add_operations(anomaly->core);
+    add_operations(finding.operations);
     // The comparison of replicas sets `outlier` if all other nodes agree.
     const Nodes blamed = finding.outlier.empty() ? finding.nodes : Nodes{finding.outlier};
     // The audits of earlier episodes have passed, but what a node lost in them may show only once it leads or restarts.
@@ -92,9 +93,9 @@ class AccountWriter {
                        first == last ? "" : "; at the answer " + text_of(*last, answered));
   }
 
-  void add_operations(const Anomaly& anomaly) {
+  void add_operations(std::span<const OperationIndex> operations) {
     constexpr std::size_t most_operations = 50;
-    for (const OperationIndex o : std::span(anomaly.core).last(std::min(anomaly.core.size(), most_operations))) {
+    for (const OperationIndex o : operations.last(std::min(operations.size(), most_operations))) {
       const Operation deed = history_.operation(o);
       const Instant sent = history_.time(deed.invoked);
       if (sent > end_) continue;

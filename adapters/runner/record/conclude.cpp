@@ -16,6 +16,7 @@
 #include "node_logs.hpp"
 #include "online_watch.hpp"
 #include "reports/causes/broken_rules.hpp"
+#include "reports/properties/program_properties.hpp"
 #include "results/judge.hpp"
 #include "results/run_files.hpp"
 #include "run_info.hpp"
@@ -84,6 +85,11 @@ Remembered remembered(const RunDirectory& directory) {
   found.online = online_in(verdict);
   found.goals = read_goals(text.value());
   found.properties = read_properties(text.value());
+  // The model program is asked again, and may have been corrected since it failed.
+  for (const Property& property : found.properties) {
+    if (reports::is_of_program(property) && property.doubt == found.failure) found.failure.clear();
+  }
+  std::erase_if(found.properties, reports::is_of_program);
   if (const Value& versions = verdict.get("versions"); versions.is_map()) {
     for (const auto& [name, version] : versions.as_map()) {
       if (name.is_string() && version.is_string())
@@ -131,8 +137,14 @@ std::optional<Certificate> check_history(const RunConfig& config, ReportInput& i
   input.certificate_verified = judged.value().certificate_verified;
   input.time_limit = limits.time;
   input.memory_limit = limits.memory;
+  const auto answered = judge_properties(input, check.model_program, console);
   if (!broke) input.ending = was_interrupted || interrupts() > 0 ? Ending::interrupted : Ending::judged;
   if (input.online) compare_with_online(input, console);
+  if (!answered) console.error(answered.error().to_string());
+  if (!answered && input.ending == Ending::judged) {
+    input.ending = Ending::harness_failure;
+    input.failure = input.properties.back().doubt;
+  }
   return std::move(judged.value().certificate);
 }
 
@@ -210,6 +222,8 @@ FinishedRun conclude_run(const RunConfig& config, const RunDirectory& directory,
 Result<FinishedRun> conclude_recorded(const RunConfig& config, const RunDirectory& directory, Progress& console,
                                       const std::map<std::string, std::string>& of_guest,
                                       const Presentation& presentation) {
+  // A program that does not even start must not cost the run its stored result.
+  if (const auto started = try_model_program(config.check.model_program); !started) return started.error();
   const std::string path = directory.file("history.jsonl").string();
   auto read = read_history_file(path, {.format = Format::jsonl});
   if (!read) return read.error();

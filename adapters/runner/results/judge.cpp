@@ -11,7 +11,9 @@
 #include "adapters/model/process.hpp"
 #include "adapters/platform/memory_left.hpp"
 #include "adapters/platform/spelling.hpp"
+#include "checker/cumulative/cumulative.hpp"
 #include "checker/explain/time_limit.hpp"
+#include "reports/properties/program_properties.hpp"
 
 namespace faultline::runner {
 namespace {
@@ -47,8 +49,9 @@ Result<Judgement> judge_unguarded(const History& history, const std::string& mod
     console.progress(progress_text(progress, limits));
     if (limits.on_progress) limits.on_progress(progress);
   };
-  auto checked = program.empty() ? check_and_verify(history, model, options, want_certificate)
-                                 : model::check(program, history, options, want_certificate);
+  const bool is_built_in = program.empty() || model != program_model;
+  auto checked = is_built_in ? check_and_verify(history, model, options, want_certificate)
+                             : model::check(program, history, options, want_certificate);
   if (!checked) return checked;
   for (const std::string& warning : checked.value().warnings) console.note(warning);
   Verdict& verdict = checked.value().verdict;
@@ -79,6 +82,49 @@ Result<Judgement> judge(const History& history, const std::string& model, CheckO
         verdict.reason = fmt::format("The search stopped: {}.", out_of_memory);
         return Judgement{.verdict = std::move(verdict)};
       });
+}
+
+Result<void> try_model_program(const std::string& model_program) {
+  if (model_program.empty()) return {};
+  const auto abilities = model::abilities(model_program);
+  return abilities ? Result<void>() : abilities.error();
+}
+
+Result<void> judge_properties(ReportInput& input, const std::string& model_program, Progress& console) {
+  if (model_program.empty()) return {};
+  // The verdict is then unknown already: the history was not read, or this very program did not answer in time.
+  const bool cannot_ask = input.history->empty() || input.verdict->model == program_model;
+  if (cannot_ask && !input.verdict->unfinished.empty()) return {};
+  console.log("asking the model program for its properties");
+
+  // Without a time limit, a program that hangs must still end the check.
+  const Duration usual_limit = std::chrono::minutes(1) + std::chrono::milliseconds(input.history->operation_count());
+  const Duration limit = input.time_limit.value_or(usual_limit);
+  std::string why_stopped;
+  const auto gives_up = [&, since = Stopwatch(), before = interrupts()] {
+    if (since.elapsed() > limit)
+      why_stopped = fmt::format("the model program did not answer within {}; if it is only slow, raise --{}time-limit",
+                                to_text(limit), input.run ? "check-" : "");
+    if (interrupts() > before) why_stopped = "the model program was interrupted";
+    return !why_stopped.empty();
+  };
+  const auto results =
+      within_memory([&] { return model::check_properties(model_program, *input.history, *input.verdict, gives_up); },
+                    [&]() -> Result<std::vector<PropertyResult>> {
+                      why_stopped = out_of_memory;
+                      return Error::environment(why_stopped);
+                    });
+  if (results) {
+    reports::add_program_results(input, results.value());
+    return {};
+  }
+  if (!why_stopped.empty()) {
+    reports::add_program_failure(input, why_stopped);
+    return {};
+  }
+  const std::string& message = results.error().message;
+  reports::add_program_failure(input, message.substr(0, message.find('\n')));
+  return results.error();
 }
 
 }  // namespace faultline::runner

@@ -38,7 +38,7 @@ class DescriptionReader {
     system_.about = top.text("about");
     system_.is_durable = top.flag("durable", true);
     system_.is_keyed = top.flag("keyed", true);
-    system_.model = top.words("model");
+    system_.model = noted(top.words("model"));
     system_.sizes = read_sizes(top);
     system_.needs = read_needs(top.section("needs"));
     for (const Need& need : system_.needs) {

@@ -23,8 +23,8 @@ inline constexpr ReferenceRow description_keys[] = {
      "`[files.n1]` adds files for one node"},
     {"Top level", "bundle-files", "The same as the list `files`, for a description that also has the table `[files]`"},
     {"Top level", "model",
-     "The command of a [model program](../model-programs.md), which is then the default workload. Tables of requests "
-     "may name its operations"},
+     "The command of a [model program](../model-programs.md). If it declares operations, it is the default workload, "
+     "and tables of requests may name them. Otherwise its properties are checked under every workload"},
     {"Top level", "keyed", "`false` if the system is one object, such as one queue. A workload then uses one key"},
     {"Top level", "cluster", "Steps that concern all nodes"},
     {"Top level", "membership", "Commands for `--nemesis membership,wipe`"},

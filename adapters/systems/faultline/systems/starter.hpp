@@ -38,5 +38,7 @@ struct ModelStarter {
 };
 // A model program for the example server. REQUIRES: the language is python or go.
 ModelStarter model_starter(std::string_view language);
+// A model program in Python that has only properties.
+ModelStarter properties_starter();
 
 }  // namespace faultline::systems
