@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "ledger/run_options.hpp"
+#include "reports/properties/program_properties.hpp"
 
 namespace faultline::campaign {
 
@@ -19,8 +20,8 @@ void GoalSums::add(const Record& record) {
   const RunSpec& run = matrix_.runs[record.index];
   if (run.canary != none || record.goals.empty()) return;
   for (Property property : record.properties) {
-    // A finding explains why its run did not get to the end.
-    if (record.outcome == Outcome::invalid) {
+    // A finding explains why its run did not get to the end, but not why a model program gave no answer.
+    if (record.outcome == Outcome::invalid && !reports::is_of_program(property)) {
       property.doubt.clear();
       property.is_required = false;
     }
