@@ -45,10 +45,10 @@ void draw_named_operations(HtmlWriter& html, const History& history, const Findi
   const Anomaly named = as_anomaly(finding);
   const std::string wide = "property-" + finding.signature + "-wide";
   const std::string narrow = "property-" + finding.signature + "-narrow";
-  html.open("figure", {{"class", "picture"}, {"tabindex", "0"}});
+  html.open("div", {{"class", "evidence"}}).open("figure", {{"class", "picture"}, {"tabindex", "0"}});
   draw_timeline(html, history, named, {.width = 752, .id = wide, .class_name = "wide"});
   draw_timeline(html, history, named, {.width = 368, .id = narrow, .class_name = "narrow"});
-  html.close("figure");
+  html.close("figure").close("div");
 }
 
 void write_observations(HtmlWriter& html, const History& history, const Finding& finding) {
