@@ -34,9 +34,22 @@ struct LogFilter {
   }
 };
 
+// Adds an operation to those that decide where its consumer's next poll of the key begins, unless it changes nothing.
+void add_log_move(const Log& log, const std::string& key, const Operation& operation,
+                  std::vector<OperationIndex>& moves) {
+  const auto is_assigned = [](const Operation& move) { return move.f == "assign" && move.is_ok(); };
+  if (operation.outcome == Outcome::fail) return;
+  if (is_assigned(operation)) {
+    if (log.rewinds(operation) || !Log::assigned_keys(operation).contains(key)) moves.clear();
+    if (!moves.empty() && is_assigned(log.history->operation(moves.back()))) return;
+  }
+  moves.push_back(operation.index);
+}
+
 }  // namespace
 
-std::vector<Event> log_excerpt(const Log& log, const std::string& key, const std::set<Value>& messages) {
+std::vector<Event> log_excerpt(const Log& log, const std::string& key, const std::set<Value>& messages,
+                               OperationIndex culprit) {
   const History& history = *log.history;
   const LogFilter filter{key, messages};
   std::map<EventIndex, Event> events;
@@ -46,30 +59,43 @@ std::vector<Event> log_excerpt(const Log& log, const std::string& key, const std
   };
   // By process: what may have moved it since its last poll that was kept.
   std::map<std::int64_t, std::vector<OperationIndex>> moves;
+  // By process: the last poll since then that named an offset. A poll that names none continues from there.
+  std::map<std::int64_t, Operation> seeks;
   bool has_unanswered_poll = false;
   for (OperationIndex o = 0; o < history.operation_count(); ++o) {
     const Operation operation = history.operation(o);
-    std::vector<OperationIndex>& its_moves = moves[history.process(operation.invoked)];
+    const std::int64_t process = history.process(operation.invoked);
+    std::vector<OperationIndex>& its_moves = moves[process];
     if (operation.f == "send") {
       const Value request = filter.sends(operation.input, operation.input);
       const bool has_result = operation.is_ok() && !operation.output.is_null();
       if (!request.as_list().empty())
         keep(operation, request, has_result ? filter.sends(operation.input, operation.output) : request);
     } else if (operation.f != "poll" || !operation.is_ok()) {
-      if (operation.f == "assign" && operation.is_ok()) its_moves.clear();
-      its_moves.push_back(o);
-      if (operation.f == "poll" && !std::exchange(has_unanswered_poll, true)) keep(operation, operation.input, {});
-    } else if (const Value result = filter.polls(operation.output); !result.as_list().empty()) {
+      add_log_move(log, key, operation, its_moves);
+      const bool is_unanswered_poll = operation.f == "poll" && operation.outcome != Outcome::fail;
+      if (o == culprit || (is_unanswered_poll && !std::exchange(has_unanswered_poll, true)))
+        keep(operation, operation.input, operation.input);
+    } else if (const Value result = filter.polls(operation.output); o == culprit || !result.as_list().empty()) {
       for (const OperationIndex index : std::exchange(its_moves, {})) {
         const Operation move = history.operation(index);
         keep(move, move.input, move.input);
       }
+      if (const auto seek = seeks.extract(process); seek && !Log::requested_offsets(operation).contains(key))
+        keep(seek.mapped(), seek.mapped().input, Value::list({}));
       keep(operation, operation.input, result);
+    } else if (Log::requested_offsets(operation).contains(key)) {
+      seeks[process] = operation;
     }
   }
   std::vector<Event> excerpt;
   excerpt.reserve(events.size());
-  for (auto& entry : events) excerpt.push_back(std::move(entry.second));
+  for (auto& [index, event] : events) {
+    // A failed poll that was left out may account for the committed offsets of another assign.
+    if (history.operation_of(index) != culprit && !event.extra.get(Log::committed_field).is_null())
+      event = event.with(Log::committed_field, {});
+    excerpt.push_back(std::move(event));
+  }
   return excerpt;
 }
 

@@ -14,7 +14,7 @@ class PartitionFacts {
   PartitionFacts(const Log& log, const Log::Partition& partition) : history_(*log.history) {
     for (const Log::Scan& scan : partition.scans) {
       for (const Log::Record& record : scan.records) {
-        polled_.insert(record.message);
+        polled_[record.message].insert(history_.invoked(record.operation));
         index(record);
       }
     }
@@ -24,8 +24,11 @@ class PartitionFacts {
       if (!send.is_ok || polled_.contains(send.message)) continue;
       has_unseen_ = true;
       if (send.offset && !log.has_unanswered_poll) lost_.insert(*send.offset);
+      if (const auto& end = partition.final_poll; end && send.offset.value_or(end->offset) >= end->offset)
+        anomalies_.emplace("lost-message", end->operation);
     }
     examine_sends(partition.sends);
+    examine_commits(partition.commits);
     for (const Log::Scan& scan : partition.scans) examine_scan(scan);
   }
 
@@ -57,7 +60,24 @@ class PartitionFacts {
     }
   }
 
+  void examine_commits(const std::vector<Log::Position>& commits) {
+    // By offset: from when on all messages up to it can have been polled.
+    std::map<std::int64_t, EventIndex> consumed_at;
+    EventIndex latest = 0;
+    for (const auto& [offset, messages] : messages_at_) {
+      const auto polls = polled_.find(*messages.begin());
+      latest = polls == polled_.end() ? none : std::max(latest, *polls->second.begin());
+      consumed_at[offset] = latest;
+    }
+    for (const auto& [assign, offset] : commits) {
+      const auto above = consumed_at.lower_bound(offset);
+      if (above != consumed_at.begin() && std::prev(above)->second > history_.completed(assign))
+        anomalies_.emplace("commit-ahead", assign);
+    }
+  }
+
   void examine_scan(const Log::Scan& scan) {
+    const auto lost = scan.from ? lost_.lower_bound(*scan.from) : lost_.begin();
     const Log::Record* previous = nullptr;
     for (const Log::Record& record : scan.records) {
       const auto note_if = [&](bool is_shown, std::string_view anomaly) {
@@ -67,10 +87,13 @@ class PartitionFacts {
       const auto sent = sent_at_.find(record.message);
       note_if(sent == sent_at_.end(), "unwritten-read");
       note_if(sent != sent_at_.end() && sent->second > history_.completed(record.operation), "future-read");
-      note_if(!lost_.empty() && *lost_.begin() < record.offset, "lost-message");
+      note_if(lost != lost_.end() && *lost < record.offset, "lost-message");
       note_if(previous != nullptr && previous->offset >= record.offset, "non-monotonic-poll");
-      if (const auto place = messages_at_.find(record.offset); place != messages_at_.begin())
-        note_if(previous == nullptr ? scan.is_from_beginning : std::prev(place)->first > previous->offset, "poll-skip");
+      note_if(scan.from && record.offset < *scan.from, "non-monotonic-poll");
+      if (const auto place = messages_at_.find(record.offset); place != messages_at_.begin()) {
+        const std::int64_t below = std::prev(place)->first;
+        note_if(previous == nullptr ? scan.from && below >= *scan.from : below > previous->offset, "poll-skip");
+      }
       previous = &record;
     }
   }
@@ -79,8 +102,8 @@ class PartitionFacts {
   std::map<std::int64_t, std::set<Value>> messages_at_;
   std::map<Value, std::set<std::int64_t>> offsets_of_;
   std::map<Value, EventIndex> sent_at_;
-  std::set<Value> polled_;
-  std::set<std::int64_t> lost_;  // offsets that no poll can have consumed
+  std::map<Value, std::set<EventIndex>> polled_;  // the invocations of the polls that returned it
+  std::set<std::int64_t> lost_;                   // offsets that no poll can have consumed
   bool has_unseen_ = false;
   std::set<std::pair<std::string_view, OperationIndex>> anomalies_;
 };

@@ -16,30 +16,48 @@ using Polled = std::vector<std::pair<int, int>>;  // offsets and messages
 
 struct LogScript {
   History history;
+  Instant now = no_time;
 
   LogScript& send(int process, int message, int offset, Outcome outcome = Outcome::ok) {
     const auto steps = [](const Value& last) { return Value::list({Value::list({"send", 7, last})}); };
-    const auto operation = history.invoke(process, "send", steps(message));
-    if (outcome == Outcome::ok) history.ok(operation, steps(Value::list({offset, message})));
-    if (outcome == Outcome::fail) history.fail(operation);
-    if (outcome == Outcome::info) history.info(operation);
+    const auto operation = history.invoke(process, "send", steps(message), {}, now);
+    if (outcome == Outcome::ok) history.ok(operation, steps(Value::list({offset, message})), now);
+    if (outcome == Outcome::fail) history.fail(operation, {}, now);
+    if (outcome == Outcome::info) history.info(operation, {}, now);
     return *this;
   }
-  LogScript& poll(int process, const Polled& records) {
+  LogScript& poll(int process, const Polled& records, std::optional<int> from = {}) {
+    const Value request = from ? Value::list({Value::list({"poll", Value::map({{"7", *from}})})}) : Value();
     std::vector<Value> pairs;
     for (const auto& [offset, message] : records) pairs.push_back(Value::list({offset, message}));
-    history.ok(history.invoke(process, "poll"),
-               Value::list({Value::list({"poll", Value::map({{"7", Value::list(pairs)}})})}));
+    history.ok(history.invoke(process, "poll", request, {}, now),
+               Value::list({Value::list({"poll", Value::map({{"7", Value::list(pairs)}})})}), now);
     return *this;
   }
   LogScript& failed_poll(int process) {
     history.fail(history.invoke(process, "poll"));
     return *this;
   }
-  LogScript& move(int process, const char* f, bool to_beginning = false) {
-    const Event event{.process = process, .f = f, .value = Value::list({7})};
-    FL_ASSERT(history.append(event.with("seek-to-beginning?", to_beginning)).ok());
-    history.ok(static_cast<OperationIndex>(history.operation_count() - 1));
+  LogScript& unanswered_poll(int process) {
+    history.info(history.invoke(process, "poll"));
+    return *this;
+  }
+  LogScript& move(int process, const char* f, bool to_beginning = false, int key = 7) {
+    return perform(
+        Event{.process = process, .f = f, .value = Value::list({key})}.with("seek-to-beginning?", to_beginning));
+  }
+  LogScript& list_commit(int process, int offset) {
+    const Event assign{.process = process, .f = "assign", .value = Value::list({7})};
+    return perform(assign.with("committed-offsets", Value::map({{"7", offset}})));
+  }
+  LogScript& at(int seconds) {
+    now = Instant(std::chrono::seconds(seconds));
+    return *this;
+  }
+  LogScript& perform(Event event) {
+    event.time = now;
+    FL_ASSERT(history.append(event).ok());
+    history.ok(static_cast<OperationIndex>(history.operation_count() - 1), {}, now);
     return *this;
   }
 };
@@ -68,6 +86,7 @@ std::string verified_result(const History& history, std::string_view model = "lo
 class TinyLog {
  public:
   explicit TinyLog(std::uint64_t seed) : rng_(seed) {
+    script.at(0);
     Polled stored;
     for (int message = 0; message < 3; ++message) {
       const Outcome outcome = rng_.below(4) > 0 ? Outcome::ok : rng_.below(2) > 0 ? Outcome::info : Outcome::fail;
@@ -99,7 +118,9 @@ class TinyLog {
     std::string result = "valid";
     for (const Sent& sent : sends_) {
       if (sent.outcome != Outcome::ok || polled.contains(sent.offset)) continue;
-      if (sent.offset < *polled.rbegin()) return "lost-message";
+      for (const auto& [from, records] : scans_) {
+        if (!from && !records.empty() && sent.offset < records.back().first) return "lost-message";
+      }
       result = "unknown";
     }
     return result;
@@ -118,17 +139,23 @@ class TinyLog {
   int blurred(int number) { return draw(20) == 0 ? draw(offsets) : number; }
 
   void scan(const Polled& stored) {
-    auto& [is_from_beginning, records] = scans_.emplace_back(draw(2) == 0, Polled());
-    script.move(consumer, "assign", is_from_beginning);
+    auto& [from, records] = scans_.emplace_back();
+    std::optional<int> requested;
+    if (draw(3) == 0) from = requested = draw(offsets);
+    const bool rewinds = !from && draw(2) == 0;
+    if (rewinds) from = 0;
+    script.move(consumer, "assign", false, 8).move(consumer, "assign", rewinds);
     Polled batch;
     for (const auto& [offset, message] : stored) {
+      if (offset < blurred(from.value_or(0))) continue;
+      if (draw(4) == 0) script.move(consumer, "assign");
       for (int times = draw(5) > 0 ? 1 : draw(3); times > 0; --times) {
         const int shown = blurred(offset);
         batch.push_back(records.emplace_back(shown, blurred(message)));
-        if (draw(2) == 0) script.poll(consumer, std::exchange(batch, {}));
+        if (draw(2) == 0) script.poll(consumer, std::exchange(batch, {}), std::exchange(requested, {}));
       }
     }
-    script.poll(consumer, batch);
+    script.poll(consumer, batch, requested);
   }
 
   [[nodiscard]] bool explains(const std::array<int, 3>& places) const {
@@ -144,13 +171,14 @@ class TinyLog {
     const Polled log(by_offset.begin(), by_offset.end());
     return std::ranges::all_of(scans_, [&](const auto& scan) {
       const auto found = std::search(log.begin(), log.end(), scan.second.begin(), scan.second.end());
-      return scan.second.empty() || (found != log.end() && (!scan.first || found == log.begin()));
+      const auto first = std::ranges::find_if(log, [&](const auto& record) { return record.first >= scan.first; });
+      return scan.second.empty() || (found != log.end() && (!scan.first || found == first));
     });
   }
 
   Rng rng_;
   std::vector<Sent> sends_;
-  std::vector<std::pair<bool, Polled>> scans_;
+  std::vector<std::pair<std::optional<int>, Polled>> scans_;  // each with the offset at which it must begin
 };
 
 TEST(Logs, TheVerdictIsThatOfTryingEveryLog) {
@@ -167,19 +195,67 @@ TEST(Logs, TheVerdictIsThatOfTryingEveryLog) {
                                             "unwritten-read"}));
 }
 
-TEST(Logs, AConsumerMayMoveOnlyAfterAnAssignOrAFailedPollOrIfItSubscribed) {
+TEST(Logs, AConsumerMayMoveOnlyIfItGaveUpTheKeyOrMissedAnAnswerOrSubscribed) {
   const auto after_one = [] { return LogScript().send(0, 1, 5).poll(1, {{5, 1}}); };
   EXPECT_EQ(verified_result(after_one().poll(1, {{5, 1}}).history), "non-monotonic-poll");
-  EXPECT_EQ(verified_result(after_one().move(1, "assign").poll(1, {{5, 1}}).history), "valid");
-  EXPECT_EQ(verified_result(after_one().failed_poll(1).poll(1, {{5, 1}}).history), "valid");
+  EXPECT_EQ(verified_result(after_one().move(1, "assign").poll(1, {{5, 1}}).history), "non-monotonic-poll");
+  EXPECT_EQ(verified_result(after_one().failed_poll(1).poll(1, {{5, 1}}).history), "non-monotonic-poll");
+  EXPECT_EQ(verified_result(after_one().move(1, "assign", false, 8).move(1, "assign").poll(1, {{5, 1}}).history),
+            "valid");
+  EXPECT_EQ(verified_result(after_one().unanswered_poll(1).poll(1, {{5, 1}}).history), "valid");
   EXPECT_EQ(verified_result(after_one().move(1, "subscribe").poll(1, {{5, 1}}).poll(1, {{5, 1}}).history), "valid");
   EXPECT_EQ(verified_result(after_one().move(1, "subscribe").poll(1, {{5, 1}, {5, 1}}).history), "non-monotonic-poll");
 }
 
-TEST(Logs, AMessageThatAFailedPollMayHaveConsumedIsNotCalledLost) {
+TEST(Logs, AMessageThatAnUnansweredPollMayHaveConsumedIsNotCalledLost) {
   LogScript script;
-  EXPECT_EQ(verified_result(script.send(0, 1, 0).send(0, 2, 1).failed_poll(1).poll(1, {{1, 2}}).history), "unknown");
+  EXPECT_EQ(verified_result(script.send(0, 1, 0).send(0, 2, 1).unanswered_poll(2).poll(1, {{1, 2}}).history),
+            "unknown");
   EXPECT_EQ(verified_result(script.move(1, "assign", true).poll(1, {{1, 2}}).history), "poll-skip");
+}
+
+TEST(Logs, AFailedPollExcusesNoLoss) {
+  EXPECT_EQ(verified_result(LogScript().send(0, 1, 0).send(0, 2, 1).failed_poll(1).poll(1, {{1, 2}}).history),
+            "lost-message");
+}
+
+TEST(Logs, AMessageIsLostIfTheLogEndsWithoutItAfterTenQuietSeconds) {
+  const auto reread = [](int offset) {
+    return LogScript().at(0).send(0, 1, 0).send(0, 2, offset).move(1, "assign", true).poll(1, {{0, 1}});
+  };
+  EXPECT_EQ(verified_result(reread(1).at(9).poll(1, {}).history), "unknown");
+  EXPECT_EQ(verified_result(reread(1).at(10).poll(1, {}).history), "lost-message");
+  EXPECT_EQ(verified_result(reread(-1).at(10).poll(1, {}, 1).history), "lost-message");
+  EXPECT_EQ(verified_result(reread(1).at(10).poll(1, {}, 2).history), "unknown");
+  EXPECT_EQ(verified_result(reread(1).at(10).move(1, "assign", false, 8).poll(1, {}).history), "unknown");
+  EXPECT_EQ(verified_result(reread(1).at(10).poll(1, {}).poll(2, {{1, 2}}).history), "valid");
+  LogScript healed_late = reread(1).at(5);
+  ASSERT_TRUE(healed_late.history
+                  .append({.type = EventType::info, .process = -1, .f = "stop-partition", .time = healed_late.now})
+                  .ok());
+  EXPECT_EQ(verified_result(healed_late.at(10).poll(1, {}).history), "unknown");
+}
+
+TEST(Logs, NothingIsLostWhileAnotherConsumerStillAdvances) {
+  LogScript script;
+  EXPECT_EQ(verified_result(script.send(0, 1, 0).send(0, 2, 1).move(1, "assign", true).poll(1, {}).history),
+            "lost-message");
+  EXPECT_EQ(verified_result(script.move(2, "assign", true).poll(2, {{0, 1}}).history), "unknown");
+}
+
+TEST(Logs, ACommittedOffsetPassesOnlyMessagesThatWerePolledBefore) {
+  const auto after_one = [] { return LogScript().send(0, 1, 3).send(0, 2, 6).poll(1, {{3, 1}}); };
+  for (int offset = -1; offset < 9; ++offset) {
+    EXPECT_EQ(verified_result(after_one().list_commit(2, offset).poll(1, {{6, 2}}).history),
+              offset > 6 ? "commit-ahead" : "valid");
+  }
+  EXPECT_EQ(verified_result(after_one().failed_poll(1).list_commit(2, 7).poll(1, {{6, 2}}).history), "valid");
+}
+
+TEST(Logs, APolledMessageWhoseSendFailedIsExplainedByThatSend) {
+  const History history = LogScript().send(4, 1, 0, Outcome::fail).poll(1, {{0, 1}}).history;
+  EXPECT_EQ(verified_result(history), "unwritten-read");
+  EXPECT_NE(check(history, "log").value().reason.find("client 4 failed to send 1"), std::string::npos);
 }
 
 TEST(Logs, ASendWithoutAnOffsetTakesItFromAPoll) {
