@@ -9,6 +9,7 @@
 #include <functional>
 
 #include "detect.hpp"
+#include "jepsen/final_polls.hpp"
 #include "json/json.hpp"
 #include "json/json_items.hpp"
 #include "mvcc/etcd_directory.hpp"
@@ -168,7 +169,9 @@ Result<mapped::LaidOut> mapped::read_with_layout(std::span<const std::string> pa
   const auto read = [&](Recorder& recorder, const ReadOptions& how) -> Result<ReadResult> {
     auto source = ByteSource::open(path);
     if (!source) return source.error();
-    return read_one(recorder, std::move(source).value(), how);
+    auto result = read_one(recorder, std::move(source).value(), how);
+    if (!result) return result;
+    return with_final_polls(std::move(result).value(), path, how);
   };
   return read_or_advise(read, options, is_regular_file(path));
 }

@@ -41,7 +41,7 @@ std::string_view looks_like(std::string_view name) {
 }
 
 bool is_usual_extra(std::string_view name) {
-  constexpr std::array<std::string_view, 27> usual{"error",
+  constexpr std::array<std::string_view, 29> usual{"error",
                                                    "node",
                                                    "process",
                                                    "version",
@@ -67,6 +67,8 @@ bool is_usual_extra(std::string_view name) {
                                                    "read-path",
                                                    "continues",
                                                    "client-number",
+                                                   "committed-offsets",
+                                                   "poll-ms",
                                                    "seek-to-beginning?"};
   return name == mapped::assumed_outcome || name == source_in_report ||
          std::find(usual.begin(), usual.end(), name) != usual.end();
