@@ -95,13 +95,18 @@ bool is_refusal_of_damaged_nodes(const SystemEvent& stall, const History& histor
   return stall.kind == EventKind::stalled && !stall.whole_cluster && std::ranges::all_of(stall.nodes, is_damaged);
 }
 
-// The workers of the nodes that were probed; none unless the cluster has recovered.
-WorkerSet check_recovery(Loop& loop, const RecoveryPlan& recovery, const RunOptions& options) {
+// The workers of the nodes that were probed; none unless the cluster has recovered. The workers in `have_read`
+// have just completed a read, and need not repeat it.
+WorkerSet check_recovery(Loop& loop, const RecoveryPlan& recovery, const RunOptions& options,
+                         const WorkerSet& have_read = {}) {
   std::vector<std::string> nodes = nodes_to_probe(loop.history(), recovery, options);
   if (nodes.empty()) return {};
   loop.enter(Phase::recovery);
   ServiceProbe probe(recovery.workload, nodes, first_value_after_faults);
   const Instant began = loop.now();
+  for (Worker worker = 0; worker < probe.workers(); ++worker) {
+    if (have_read.contains(worker)) probe.completed(worker, {.type = EventType::ok}, began);
+  }
   service::ServiceWatch& watch = loop.watch();
   const Availability wanted = watch.availability();
   const bool had_stalled = watch.has_stalled();
@@ -243,7 +248,57 @@ void look_for_lost_appends(Loop& loop, const RecoveryPlan& recovery, const Worke
   loop.note(std::move(lost.event));
 }
 
+WorkerSet workers_with_final_read(const History& history, const RunOptions& options) {
+  WorkerSet workers;
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    if (history.outcome(o) == Outcome::ok && history.operation_extra(o, "final?") == Value(true))
+      workers.insert(worker_of(history.process(history.invoked(o)), static_cast<std::size_t>(options.concurrency)));
+  }
+  return workers;
+}
+
+// A replica whose final read has failed could hide a loss.
+void repeat_failed_final_reads(Loop& loop, const Plan& plan, WorkerSet readers, const RunOptions& options) {
+  const Instant deadline = later(loop.now(), options.final_limit);
+  while (may_continue(loop) && !loop.watch().has_stalled()) {
+    const WorkerSet done = workers_with_final_read(loop.history(), options);
+    for (Worker worker = 0; worker < options.concurrency; ++worker) {
+      if (done.contains(worker)) readers.erase(worker);
+    }
+    if (readers.empty()) return;
+    if (loop.now() >= deadline)
+      return loop.note({.kind = EventKind::inconclusive, .what = "Not every client got an answer to its final read."});
+    const Generator reads = on_workers(readers, plan.final(loop.history()));
+    loop.generate(sequence({sleep(std::chrono::milliseconds(100)), reads}), deadline, Stop::finish);
+    loop.drain(loop.all(), options.drain_limit);
+  }
+}
+
+// No client sends anything between healing and the final reads, since any request could make the replicas exchange
+// what they would otherwise have lost. So the recovery check comes last.
+void end_as_maelstrom_does(Loop& loop, const Plan& plan, const RunOptions& options) {
+  const RecoveryPlan& recovery = *plan.recovery;
+  const bool converges = only_converges(recovery.workload);
+  const Duration quiet = converges ? recovery.limit : std::min<Duration>(recovery.limit, std::chrono::seconds(10));
+  loop.generate(sleep(quiet), never, Stop::finish);
+  detail::read_finally(loop, plan, options);
+  if (!may_continue(loop)) return;
+  const WorkerSet readers = check_recovery(loop, recovery, options, workers_with_final_read(loop.history(), options));
+  if (converges) repeat_failed_final_reads(loop, plan, readers, options);
+}
+
 }  // namespace
+
+void detail::add_last_element(Loop& loop, const WorkloadInfo& workload, const RunOptions& options) {
+  if (!only_converges(workload) || workload.objects != Objects::sets || !may_continue(loop)) return;
+  std::int64_t unused = 0;
+  for (OperationIndex o = 0; o < loop.history().operation_count(); ++o) {
+    const Value& element = loop.history().value(loop.history().invoked(o));
+    if (element.is_integer()) unused = std::max(unused, element.as_integer() + 1);
+  }
+  loop.generate(on_clients(Invocation{"add", unused, workload.only_key}), later(loop.now(), options.operation_timeout),
+                Stop::settle);
+}
 
 std::shared_ptr<service::ServiceWatch> detail::watch_for(const RecoveryPlan& recovery) {
   if (recovery.watch) return recovery.watch;
@@ -260,6 +315,9 @@ void detail::read_finally(Loop& loop, const Plan& plan, const RunOptions& option
 
 void detail::end_with_recovery(Loop& loop, const Plan& plan, const RunOptions& options) {
   if (!may_continue(loop)) return;
+  const WorkloadInfo& workload = plan.recovery->workload;
+  if (plan.final && (only_converges(workload) || workload.name == "kafka"))
+    return end_as_maelstrom_does(loop, plan, options);
   const WorkerSet readers = check_recovery(loop, *plan.recovery, options);
   const auto since = static_cast<EventIndex>(loop.history().size());
   read_finally(loop, plan, options);

@@ -361,6 +361,9 @@ class Loop {
 
 // The watch of the plan, or else one that judges only the steps of the recovery check.
 std::shared_ptr<service::ServiceWatch> watch_for(const RecoveryPlan& recovery);
+// Ends the main phase of Maelstrom's set workloads with an addition. Nodes that replicate only when they are read would
+// otherwise pass whenever the last operations happen to be reads.
+void add_last_element(Loop& loop, const WorkloadInfo& workload, const RunOptions& options);
 // Of run(), in ending.cpp: the recovery check, then the final reads.
 void end_with_recovery(Loop& loop, const Plan& plan, const RunOptions& options);
 // Of run(): the plan's final reads, once.

@@ -17,7 +17,6 @@ namespace {
 
 constexpr Duration rest_after_refusal = std::chrono::milliseconds(100);
 constexpr std::int64_t probe_ttl_ms = 2000;
-constexpr std::int64_t first_probe_number = 2'000'000'000;  // of keys in transactions; it fits a 32-bit column
 
 // The first function of a workload reads, or for locks acquires, a key that nobody has used. A workload that lists no
 // functions has those of the first one with its model.

@@ -60,6 +60,7 @@ RunResult run(Plan plan, World& world, const RunOptions& options) {
   bool heal_failed = false;
   loop.enter(Phase::main);
   loop.generate(std::move(plan.main), later(world.now(), options.time_limit), Stop::settle, options.replace_after);
+  if (plan.recovery) add_last_element(loop, plan.recovery->workload, options);
   const Instant main_ended = world.now();
   if (!loop.finished() && !plan.heal.empty()) {  // before draining: what is outstanding may then still succeed
     loop.enter(Phase::heal);

@@ -334,7 +334,8 @@ Result<double> parse_rate(std::string_view text) {
 }
 
 std::function<Generator(const History&)> final_reads_for(const Workload& workload, std::string_view consistency) {
-  if (consistency != "eventual" || !workload.final_reads) return workload.final_reads;
+  // Maelstrom's workloads have a longer quiet period of their own.
+  if (consistency != "eventual" || !workload.final_reads || only_converges(workload.info)) return workload.final_reads;
   return [reads = workload.final_reads](const History& history) {
     return sequence({sleep(std::chrono::seconds(2)), reads(history)});
   };

@@ -1,7 +1,10 @@
 #include "logs.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <map>
+
+#include <faultline/system_event.hpp>
 
 #include "live_keys.hpp"
 
@@ -24,7 +27,7 @@ Value offsets_assigned(const Value& offsets, const Event& assign) {
   std::vector<Value::Entry> next;
   for (const Value& key : assign.value.as_list()) {
     const Value& own = offsets.get(key.as_text());
-    const Value& first = own.is_null() ? assign.extra.get("committed").get(key.as_text()) : own;
+    const Value& first = own.is_null() ? assign.extra.get(committed_offsets_field).get(key.as_text()) : own;
     next.emplace_back(key, first.is_integer() ? std::max<std::int64_t>(first.as_integer(), 0) : 0);
   }
   return Value::map(std::move(next));
@@ -79,22 +82,50 @@ class LogClients final : public Generator::Node {
   std::map<Worker, Value> offsets_;  // where the next poll of each consumer begins
 };
 
-// Drains one log. REQUIRES: it has a single worker.
+using HighestOffsets = std::map<Value, std::int64_t>;  // by key
+
+HighestOffsets highest_acknowledged_offsets(const History& history) {
+  HighestOffsets highest;
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    const Operation send = history.operation(o);
+    if (send.f != "send" || !send.is_ok()) continue;
+    std::int64_t& offset = highest[log_step(send.input)[1]];
+    offset = std::max(offset, offset_of_send(send.output));
+  }
+  return highest;
+}
+
+// Polls some logs from the beginning up to their highest offsets. It gives up once the deadline has passed and several
+// polls in a row have brought nothing. REQUIRES: it has a single worker.
 class LogDrain final : public Generator::Node, public std::enable_shared_from_this<LogDrain> {
  public:
-  LogDrain(const Value& key, std::int64_t highest) : key_(key), offsets_(Value::map({{key, 0}})), highest_(highest) {}
+  static constexpr Duration patience = std::chrono::seconds(10);
+
+  LogDrain(HighestOffsets highest, Instant deadline) : highest_(std::move(highest)), deadline_(deadline) {
+    std::vector<Value::Entry> offsets;
+    for (const auto& entry : highest_) offsets.emplace_back(entry.first, 0);
+    offsets_ = Value::map(std::move(offsets));
+  }
+
+  // This drain first sends a last message, and waits for that too.
+  static Generator with_last_message(const Value& key, std::int64_t highest) {
+    const auto drain = std::make_shared<LogDrain>(HighestOffsets{{key, highest}}, never);
+    drain->stage_ = Stage::send;
+    return Generator(drain);
+  }
 
   [[nodiscard]] Step op(const Context& context) const override {
     if (context.ready().empty()) return Step::pending(never);
     const Generator same(shared_from_this());
-    if (stage_ == Stage::send) return Step::invoke(context, send_to_log(key_, last_message), same);
+    if (stage_ == Stage::send) return Step::invoke(context, send_to_log(highest_.begin()->first, last_message), same);
     if (stage_ == Stage::rewind) {
-      Step step = Step::invoke(context, {"assign", Value::list({key_}), {}}, same);
+      std::vector<Value> keys;
+      for (const auto& entry : highest_) keys.push_back(entry.first);
+      Step step = Step::invoke(context, {"assign", Value::list(std::move(keys)), {}}, same);
       step.event = step.event.with(rewind_field, true);
       return step;
     }
-    const bool is_drained = !awaits_last_ && offsets_.get(key_.as_text()).as_integer() > highest_;
-    if (is_drained || context.now > progressed_ + std::chrono::seconds(10)) return Step::exhausted();
+    if (is_drained() || late_polls_ >= most_late_polls) return Step::exhausted();
     return context.now < rests_until_ ? Step::pending(rests_until_) : Step::invoke(context, poll_logs(offsets_), same);
   }
 
@@ -108,31 +139,44 @@ class LogDrain final : public Generator::Node, public std::enable_shared_from_th
  private:
   enum class Stage : std::uint8_t { send, rewind, poll };
   static constexpr std::int64_t last_message = 1'000'000'000;
+  static constexpr int most_late_polls = 5;
+
+  [[nodiscard]] bool is_drained() const {
+    return !awaits_last_ && std::ranges::all_of(offsets_.as_map(), [this](const Value::Entry& next) {
+      return next.second.as_integer() > highest_.at(next.first);
+    });
+  }
 
   void complete(const Event& event, Instant now) {
     const bool is_ok = event.type == EventType::ok;
+    if (stage_ == Stage::send) {
+      awaits_last_ = is_ok;
+      deadline_ = now + patience;
+    }
     if (stage_ != Stage::poll) {
-      if (stage_ == Stage::send) awaits_last_ = is_ok;
       stage_ = stage_ == Stage::send ? Stage::rewind : Stage::poll;
-      progressed_ = now;
       return;
     }
     const Value offsets = is_ok ? offsets_after(offsets_, event) : offsets_;
     if (offsets == offsets_) {
-      rests_until_ = now + std::chrono::milliseconds(100);
+      if (now >= deadline_) ++late_polls_;
+      rests_until_ = std::min(now + std::chrono::milliseconds(200), deadline_);
       return;
     }
     offsets_ = offsets;
-    progressed_ = now;
-    for (const Value& record : log_step(event.value)[1].get(key_.as_text()).as_list())
+    late_polls_ = 0;
+    if (!awaits_last_) return;
+    deadline_ = now + patience;
+    for (const Value& record : log_step(event.value)[1].get(highest_.begin()->first.as_text()).as_list())
       awaits_last_ = awaits_last_ && record.as_list()[1] != Value(last_message);
   }
 
-  Value key_, offsets_;
-  std::int64_t highest_;  // of the offsets that the workload's sends got
-  Stage stage_ = Stage::send;
+  HighestOffsets highest_;
+  Instant deadline_, rests_until_{};
+  Value offsets_;
+  Stage stage_ = Stage::rewind;
   bool awaits_last_ = false;
-  Instant progressed_{}, rests_until_{};
+  int late_polls_ = 0;
 };
 
 }  // namespace
@@ -154,17 +198,35 @@ Generator producers_and_consumers(Rng rng, const LogOptions& options) {
 }
 
 Generator drain_logs(const History& history) {
-  std::map<Value, std::int64_t> highest;
-  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
-    const Operation send = history.operation(o);
-    if (send.f != "send" || !send.is_ok()) continue;
-    std::int64_t& offset = highest[log_step(send.input)[1]];
-    offset = std::max(offset, offset_of_send(send.output));
-  }
   std::vector<Generator> drains;
-  for (const auto& [key, offset] : highest) drains.push_back(make_generator<LogDrain>(key, offset));
+  for (const auto& [key, offset] : highest_acknowledged_offsets(history))
+    drains.push_back(LogDrain::with_last_message(key, offset));
   return concurrent_keys(
       1, [drains](std::uint64_t n) { return n < drains.size() ? std::optional(Keyed{{}, drains[n]}) : std::nullopt; });
+}
+
+Generator poll_logs_on_each_worker(const History& history) {
+  // A node may need a call of a service for each message, so one poll of all keys could time out.
+  constexpr std::size_t keys_per_poll = 4;
+  HighestOffsets left = highest_acknowledged_offsets(history);
+  if (left.empty()) return {};
+  // Maelstrom waits for ten seconds, and then polls for ten more.
+  const EventIndex last_request = history.invoked(static_cast<OperationIndex>(history.operation_count() - 1));
+  const Instant deadline = history.time(std::max(last_request, last_fault_note(history))) + 2 * LogDrain::patience;
+  std::vector<Generator> drains;
+  while (!left.empty()) {
+    HighestOffsets batch;
+    while (!left.empty() && batch.size() < keys_per_poll) batch.insert(left.extract(left.begin()));
+    drains.push_back(make_generator<LogDrain>(std::move(batch), deadline));
+  }
+  return each_worker(sequence(std::move(drains)));
+}
+
+bool is_unrecorded_log(const Value& key) {
+  const std::string_view name = key.as_text();
+  std::int64_t number = 0;
+  std::from_chars(name.data(), name.data() + name.size(), number);
+  return number >= first_probe_number;
 }
 
 }  // namespace faultline

@@ -73,15 +73,15 @@ Generator read_each_key_once(const History& history) {
 }
 
 // Only the marked reads count. A counter on seq-kv that is read again and again would catch up by that alone.
-Generator read_counter_finally(const History& history) {
+Generator read_once_on_each_worker(const History& history) {
   const auto marked = [](const Event& read) { return read.with("final?", true); };
-  return each_worker(until_ok(delay(std::chrono::milliseconds(100), map(marked, repeat(read_each_key_once(history))))));
+  return each_worker(map(marked, read_each_key_once(history)));
 }
 
 Workload unpaced_workload(const WorkloadInfo& info, const Rng& rng, std::size_t keys, const KeyLimits& limits) {
   if (info.model == "log") {
     const LogOptions options{.keys = keys, .sends_per_key = limits.writes_per_key.value_or(200), .keys_per_poll = 4};
-    return {info, producers_and_consumers(rng, options), drain_logs};
+    return {info, producers_and_consumers(rng, options), poll_logs_on_each_worker};
   }
   if (info.objects == Objects::transactions) {
     const char* write = info.name == "txn-list-append" ? "append" : "w";
@@ -95,8 +95,7 @@ Workload unpaced_workload(const WorkloadInfo& info, const Rng& rng, std::size_t 
     return {info, unfold<LiveKeys>(rng, LiveKeys(keys, limits.writes_per_key.value_or(100)), next), read_each_key_once};
   }
   const auto next = [info](std::int64_t& count, const Context&, Rng& r) { return next_of_one_object(info, count, r); };
-  if (info.model.ends_with("counter")) return {info, unfold<std::int64_t>(rng, 0, next), read_counter_finally};
-  return {info, unfold<std::int64_t>(rng, 0, next), only_converges(info) ? read_each_key_once : nullptr};
+  return {info, unfold<std::int64_t>(rng, 0, next), only_converges(info) ? read_once_on_each_worker : nullptr};
 }
 
 }  // namespace
