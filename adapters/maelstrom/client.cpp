@@ -28,7 +28,7 @@ class NodeClient final : public live::Client {
   asio::awaitable<Event> perform(Event invocation) override {
     router_.count_operation();
     Event completion = co_await exchange(invocation);
-    const std::optional<Event> commit = commit_after(completion);
+    const std::optional<Event> commit = commit_after(invocation, completion);
     if (!commit) co_return completion;
     const Event committed = co_await exchange(*commit);
     if (committed.type == EventType::ok) co_return completion;

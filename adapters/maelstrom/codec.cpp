@@ -72,16 +72,25 @@ Result<Value> transaction_result(const WorkloadInfo& workload, const Value& aske
   return Error::environment("`txn` must repeat the steps of the request, with the reads filled in");
 }
 
-// A consumer has no position in the keys that it did not ask for, so their messages are left out.
+bool is_requested(const Value& poll, const Value& key) { return !log_step(poll)[1].get(key.as_text()).is_null(); }
+
+// Go writes an empty map as null.
+Result<Event> with_committed_offsets(const Event& assign, const Value& offsets) {
+  const auto is_offset = [](const Value::Entry& entry) { return entry.second.is_integer() || entry.second.is_null(); };
+  if (!offsets.is_null() && !(offsets.is_map() && std::ranges::all_of(offsets.as_map(), is_offset)))
+    return Error::environment("`offsets` must map keys to integers");
+  return assign.with(committed_offsets_field, offsets);
+}
+
+// Keys that were not requested are recorded too, since their messages may be invented.
 Result<Value> poll_result(const Value& asked, const Value& messages) {
   const Error malformed = Error::environment("`msgs` must map keys to lists of [offset, message]");
   if (!messages.is_map()) return malformed;
   std::vector<Value::Entry> by_key;
-  for (const auto& [key, offset] : log_step(asked)[1].as_map()) {
-    const Value& records = messages.get(key.as_text());
+  for (const auto& [key, records] : messages.as_map()) {
     if (records.is_null()) continue;
     if (!are_log_records(records)) return malformed;
-    by_key.emplace_back(key, records);
+    if (is_requested(asked, key) || !is_unrecorded_log(key)) by_key.emplace_back(key, records);
   }
   return poll_logs(Value::map(std::move(by_key))).value;
 }
@@ -140,18 +149,19 @@ Result<Event> completion_for(const WorkloadInfo& workload, Event invocation, con
   if (field.empty()) return invocation;
   if (std::ranges::count(reply.as_map(), Value(field), &Value::Entry::first) == 0)
     return Error::environment(fmt::format("it has no `{}`", field));
-  if (invocation.f == "assign") return invocation.with("committed", reply.get(field));
+  if (invocation.f == "assign") return with_committed_offsets(invocation, reply.get(field));
   auto result = recorded_result(workload, invocation, reply.get(field));
   if (!result) return result.error();
   invocation.value = std::move(result).value();
   return invocation;
 }
 
-std::optional<Event> commit_after(const Event& completion) {
+std::optional<Event> commit_after(const Event& invocation, const Event& completion) {
   if (completion.f != "poll" || completion.type != EventType::ok) return std::nullopt;
   std::vector<Value::Entry> offsets;
   for (const auto& [key, records] : log_step(completion.value)[1].as_map()) {
-    if (!records.as_list().empty()) offsets.emplace_back(key, std::ranges::max(records.as_list()).as_list()[0]);
+    if (is_requested(invocation.value, key) && !records.as_list().empty())
+      offsets.emplace_back(key, std::ranges::max(records.as_list()).as_list()[0]);
   }
   if (offsets.empty()) return std::nullopt;
   return Event{.f = "commit_offsets", .value = Value::map(std::move(offsets))};

@@ -14,7 +14,7 @@ Result<Event> completion_for(const WorkloadInfo& workload, Event invocation, con
 // Returns the completion of an operation that did not succeed.
 Event unsuccessful(Event invocation, bool is_definite, const std::string& error);
 // Returns the invocation that commits the offsets of a completed poll, if that has returned messages.
-std::optional<Event> commit_after(const Event& completion);
+std::optional<Event> commit_after(const Event& invocation, const Event& completion);
 // Returns the name of a field that the protocol does not have in a successful reply, or else an empty text.
 std::string surplus_field(const WorkloadInfo& workload, const Event& invocation, const Value& reply);
 

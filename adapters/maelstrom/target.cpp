@@ -2,11 +2,22 @@
 
 #include <faultline/context.hpp>
 
+#include <fstream>
+
 #include "client.hpp"
 #include "router/router_network.hpp"
 
 namespace faultline::maelstrom {
 namespace {
+
+// Maelstrom starts its nodes through Java, which hands a text file without `#!` to the shell.
+bool is_script_without_interpreter(const std::string& program) {
+  std::ifstream file(program, std::ios::binary);
+  std::string head(128, '\0');
+  file.read(head.data(), std::ssize(head));
+  head.resize(static_cast<std::size_t>(file.gcount()));
+  return !head.empty() && !head.starts_with("#!") && head.find('\0') == std::string::npos;
+}
 
 class NodesTarget final : public live::ClusterTarget {
  public:
@@ -63,6 +74,7 @@ class NodesTarget final : public live::ClusterTarget {
     live::NodeSpec spec{.command = options_.server_flags,
                         .environment = {{live::family_variable, options_.run_id + "-" + node.name}}};
     spec.command.insert(spec.command.begin(), options_.binary);
+    if (is_script_without_interpreter(options_.binary)) spec.command.insert(spec.command.begin(), "/bin/sh");
     return spec;
   }
 

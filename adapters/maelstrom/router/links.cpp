@@ -11,6 +11,10 @@ std::size_t memory_of(const Message& message) { return sizeof message + message.
 
 }  // namespace
 
+bool is_client(std::string_view name) {
+  return name.size() > 1 && name.front() == 'c' && name.find_first_not_of("0123456789", 1) == std::string_view::npos;
+}
+
 Duration Links::sample_latency() {
   using enum Latency::Distribution;
   if (latency_.distribution == constant) return latency_.mean;
@@ -34,7 +38,7 @@ void Links::send(Message message, Instant now) {
     ++overflows_;
     return;
   }
-  const Instant due = now + sample_latency();
+  const Instant due = is_client(message.source) ? now : now + sample_latency();
   live::Link* link = faulty_link(message);
   if (link == nullptr) return hold(due, std::move(message));
   const live::Fate fate = link->fate(due, message.line.size(), /*whole=*/true);
@@ -60,7 +64,7 @@ std::optional<Message> Links::take(Instant now) {
       hold(*until, std::move(message));
       continue;
     }
-    if (is_cut(message.from, message.to)) {
+    if (is_cut(message.source, message.to)) {
       ++dropped_;
       message.is_lost = true;
     }

@@ -1,5 +1,6 @@
 // Links holds the messages that are in flight between nodes and services, and applies latency and faults to them.
-// As in Maelstrom, a partition drops a message when it arrives. Lines are never damaged. Pure: the time is handed in.
+// As in Maelstrom, a partition drops a message when it arrives, and a message whose `src` is a client has no latency
+// and crosses partitions. Lines are never damaged. Pure: the time is handed in.
 #pragma once
 
 #include <faultline/live/network.hpp>
@@ -10,12 +11,15 @@
 
 namespace faultline::maelstrom {
 
+bool is_client(std::string_view name);
+
 struct Message {
   std::string from, to;  // `from` wrote the line; a node that forwards a request may keep the client as its `src`
   std::string line, type, body;
   Instant sent{};
   std::shared_ptr<const live::ReadMessages> read = {};
   bool is_lost = false, is_delayed = false, is_clogged = false, was_kept = false;
+  std::string source = from;  // its `src`, by which partitions drop it and to which services reply
 };
 
 class Links {

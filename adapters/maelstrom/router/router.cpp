@@ -6,12 +6,10 @@
 
 #include <algorithm>
 
+#include "../figures.hpp"
+
 namespace faultline::maelstrom {
 namespace {
-
-bool is_client(std::string_view name) {
-  return name.size() > 1 && name.front() == 'c' && name.find_first_not_of("0123456789", 1) == std::string_view::npos;
-}
 
 Value body_of(const std::string& line) {
   const auto message = parse_json(line);
@@ -91,13 +89,15 @@ Result<void> Router::route(std::size_t node, std::string& line, Instant now) {
   if (!envelope.has_id) line.insert(line.find('{') + 1, "\"id\":" + std::to_string(++last_id_) + ",");
   Message message{options_.nodes[node],     std::move(envelope.destination), std::move(line),
                   std::move(envelope.type), std::move(envelope.body),        now};
+  message.source = std::move(envelope.source);
   if (is_client(message.to)) {
     answer_client(std::move(message), envelope.in_reply_to.value_or(0));
     return {};
   }
-  ++server_messages_;
+  const bool is_forwarded = is_client(message.source);
+  ++(is_forwarded ? client_messages_ : server_messages_);
   const bool is_to_peer = message.to != message.from && !is_service(message.to);
-  have_peers_talked_ = have_peers_talked_ || is_to_peer;
+  have_peers_talked_ = have_peers_talked_ || (is_to_peer && !is_forwarded);
   if (is_to_peer && !nodes_[node].hears_peers) admit_peers(node);
   if (is_to_peer && options_.reader)
     message.read =
@@ -125,12 +125,13 @@ void Router::check_backlog(const std::vector<std::size_t>& writers, Instant now)
   constexpr std::chrono::seconds longest{5};
   const auto waiting = std::ranges::find_if(writers, [this](std::size_t node) { return pipes_.was_full(node); });
   if (waiting == writers.end()) return backlog_.reset();
-  if (!backlog_) backlog_ = {now, server_messages_};
+  const std::int64_t routed = server_messages_ + client_messages_;
+  if (!backlog_) backlog_ = {now, routed};
   const std::int64_t seconds = (now - backlog_->since) / std::chrono::seconds(1);
   if (problem_ || seconds < longest.count()) return;
   problem_ = Error::environment(
       fmt::format("for {} s the nodes, such as {}, sent more than the {} messages a second that Faultline could route",
-                  seconds, options_.nodes[*waiting], (server_messages_ - backlog_->earlier_messages) / seconds),
+                  seconds, options_.nodes[*waiting], (routed - backlog_->earlier_messages) / seconds),
       "look for retries without a pause in messages.jsonl, lower --rate, or use the optimised build (./faultline "
       "--optimised)");
 }
@@ -153,19 +154,27 @@ void Router::submit(Gated gated) {
   gate_.submit(waiting, std::move(decided), {}, read);
 }
 
+void Router::serve(const Message& message, Instant now) {
+  record(message, now);
+  // Services would answer each other's replies for ever.
+  if (is_service(message.source)) return;
+  const Value request = body_of(message.line);
+  const Value& id = request.get("msg_id");
+  const Value body = services_.answer(message.to, message.source, request);
+  Message reply = make_message(message.to, message.source, body, {"in_reply_to", id});
+  if (is_client(reply.to)) return answer_client(std::move(reply), id.is_integer() ? id.as_integer() : 0);
+  ++server_messages_;
+  links_.send(std::move(reply), now);
+}
+
 void Router::deliver(Message message, Instant now) {
-  if (is_service(message.to)) {
-    const Value request = body_of(message.line);
-    const Value reply = services_.answer(message.to, message.from, request);
-    links_.send(make_message(message.to, message.from, reply, {"in_reply_to", request.get("msg_id")}), now);
-    ++server_messages_;
-    return record(message, now);
-  }
+  if (is_service(message.to)) return serve(message, now);
   const std::size_t node = indices_.at(message.to);
   message.is_lost = message.is_lost || pipes_.has_ended(node);
   if (!message.is_lost && !nodes_[node].hears_peers && message.from != message.to && indices_.contains(message.from)) {
     constexpr std::size_t most_early = 1000;
     if (nodes_[node].early.size() < most_early) return nodes_[node].early.push_back(std::move(message));
+    ++overflows_;
     message.is_lost = true;
   }
   if (!message.is_lost && message.read) message.read->delivered();
@@ -313,8 +322,11 @@ std::map<std::string, std::string> Router::describe() const {
                                                   static_cast<double>(server_messages_) / operations, server_messages_,
                                                   static_cast<double>(client_messages_) / operations, client_messages_);
   }
-  if (const std::int64_t lost = overflows_ + links_.overflows(); lost > 0)
-    facts["warning"] = fmt::format("{} messages were lost because the nodes sent far more than they read", lost);
+  if (const std::int64_t lost = overflows_ + links_.overflows(); lost > 0) {
+    facts[dropped_messages_fact] = std::to_string(lost);
+    facts["warning"] =
+        fmt::format("Faultline dropped {} messages because the nodes sent far more than they read", lost);
+  }
   std::erase_if(facts, [](const auto& fact) { return fact.second.empty(); });
   return facts;
 }

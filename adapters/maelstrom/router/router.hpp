@@ -101,6 +101,7 @@ class Router {
   void reject(std::size_t node, const std::string& line, const Error& why);
   void check_backlog(const std::vector<std::size_t>& writers, Instant now);
   void answer_client(Message message, std::int64_t in_reply_to);
+  void serve(const Message& message, Instant now);
   void deliver(Message message, Instant now);
   Message make_message(const std::string& from, const std::string& to, const Value& body, Value::Entry id);
   std::string greeting(std::size_t node, const Value& body);
