@@ -119,10 +119,11 @@ Result<void> LocalCluster::check_final_state(const std::function<bool()>& is_sto
   return cluster_->supervisor ? cluster_->supervisor->check_final_state(is_stopping) : Result<void>();
 }
 
-void LocalCluster::examine_stuck_nodes(const std::vector<SystemEvent>& events) {
+void LocalCluster::examine_stuck_nodes(const std::vector<SystemEvent>& events,
+                                       const std::function<bool()>& is_stopping) {
   const auto lock = lock_without_faults(*cluster_);
   const ExclusiveStep step(*cluster_);
-  if (cluster_->supervisor) cluster_->supervisor->examine_stuck_nodes(events);
+  if (cluster_->supervisor) cluster_->supervisor->examine_stuck_nodes(events, is_stopping);
 }
 
 std::vector<SystemEvent> LocalCluster::take_events(Instant now) {

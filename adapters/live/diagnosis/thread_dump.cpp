@@ -53,10 +53,11 @@ std::vector<std::string> own_goroutines(const std::vector<std::string>& dump) {
 
 }  // namespace
 
-std::vector<std::string> await_dump(const NodeDaemon& daemon, std::uint64_t log_end, std::string_view first) {
+std::vector<std::string> await_dump(const NodeDaemon& daemon, std::uint64_t log_end,
+                                    const std::function<bool()>& is_stopping, std::string_view first) {
   constexpr Duration pause = std::chrono::milliseconds(250), limit = std::chrono::seconds(5);
   std::string text;
-  for (const Instant until = steady_now() + limit; steady_now() < until;) {
+  for (const Instant until = steady_now() + limit; steady_now() < until && !is_stopping();) {
     std::this_thread::sleep_for(pause);
     const LogChunk chunk = daemon.read_log(log_end, /*to_end=*/false);
     log_end = chunk.end;
@@ -66,15 +67,16 @@ std::vector<std::string> await_dump(const NodeDaemon& daemon, std::uint64_t log_
   return plain_lines(std::string_view(text).substr(std::min(text.find(first), text.size())));
 }
 
-Result<std::vector<std::string>> dump_threads(const NodeDaemon& daemon, std::uint64_t log_end) {
+Result<std::vector<std::string>> dump_threads(const NodeDaemon& daemon, std::uint64_t log_end,
+                                              const std::function<bool()>& is_stopping) {
   const pid_t root = daemon.identity().pid;
   const pid_t server = server_of(root);
   const std::string process = "/proc/" + std::to_string(server);
   const bool is_go = is_go_program(process + "/exe");
   const bool is_jvm = read_proc(process + "/maps").find("/libjvm.so") != std::string::npos;
-  if (!is_go && !is_jvm) return unwind_process(server);
+  if (!is_go && !is_jvm) return unwind_process(server, is_stopping);
   if (!signal_member({.root = root, .mark = {}}, server, SIGQUIT)) return Error::environment("the daemon has ended");
-  std::vector<std::string> dump = await_dump(daemon, log_end, is_go ? "goroutine " : "Full thread dump");
+  std::vector<std::string> dump = await_dump(daemon, log_end, is_stopping, is_go ? "goroutine " : "Full thread dump");
   if (is_go) dump = own_goroutines(dump);
   if (dump.empty()) return Error::environment("the daemon logged none after SIGQUIT");
   return dump;

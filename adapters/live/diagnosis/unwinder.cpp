@@ -52,12 +52,13 @@ std::string program_of_core(const std::filesystem::path& core) {
   return names < head.size() ? &head[names] : "";
 }
 
-Result<std::vector<std::string>> run_unwinder(std::vector<std::string> command) {
+Result<std::vector<std::string>> run_unwinder(std::vector<std::string> command,
+                                              const std::function<bool()>& is_stopping) {
   constexpr Duration limit = std::chrono::seconds(15);
   const std::string program = command.front();
   // Neither may download symbols.
   command.insert(command.begin(), {"env", "DEBUGINFOD_URLS="});
-  const auto ran = run_command(command, "", "", limit);
+  const auto ran = run_command(command, "", "", limit, is_stopping);
   if (!ran) return output_of(ran, program).error();
   // Their status is not 0 if one thread could not be unwound to its end.
   auto frames = program == "gdb" ? frames_of_gdb(ran.value().output) : frames_of_elfutils(ran.value().output);
@@ -68,14 +69,15 @@ Result<std::vector<std::string>> run_unwinder(std::vector<std::string> command) 
 }
 
 // Both programs name their subject by --core=FILE or --pid=PID.
-Result<std::vector<std::string>> unwind_threads(const std::string& subject, const std::string& program) {
+Result<std::vector<std::string>> unwind_threads(const std::string& subject, const std::string& program,
+                                                const std::function<bool()>& is_stopping = {}) {
   if (auto installed = has_unwinder(); !installed) return installed.error();
-  auto frames = run_unwinder({"eu-stack", "--module", "--source", "--inlines", "-n", "64", subject});
+  auto frames = run_unwinder({"eu-stack", "--module", "--source", "--inlines", "-n", "64", subject}, is_stopping);
   if (frames || !find_program("gdb")) return frames;
   std::vector<std::string> gdb{"gdb", "-nx", "-batch", "-iex", "set auto-load off", subject};
   gdb.insert(gdb.end(), {"-ex", "set print frame-arguments none", "-ex", "thread apply all -ascending bt 64"});
   if (!program.empty()) gdb.push_back("--se=" + program);
-  return run_unwinder(std::move(gdb));
+  return run_unwinder(std::move(gdb), is_stopping);
 }
 
 }  // namespace
@@ -94,8 +96,8 @@ Result<std::vector<std::string>> unwind_core(const std::filesystem::path& core) 
   return std::vector<std::string>(first, std::find_if_not(first, threads.value().end(), is_frame));
 }
 
-Result<std::vector<std::string>> unwind_process(pid_t pid) {
-  return unwind_threads("--pid=" + std::to_string(pid), "");
+Result<std::vector<std::string>> unwind_process(pid_t pid, const std::function<bool()>& is_stopping) {
+  return unwind_threads("--pid=" + std::to_string(pid), "", is_stopping);
 }
 
 }  // namespace faultline::live

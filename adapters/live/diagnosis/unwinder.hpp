@@ -4,6 +4,7 @@
 #include <sys/types.h>
 
 #include <filesystem>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,6 @@ Result<void> has_unwinder();
 // The stack of the thread that crashed.
 Result<std::vector<std::string>> unwind_core(const std::filesystem::path& core);
 // The stacks of all threads. The process is stopped meanwhile.
-Result<std::vector<std::string>> unwind_process(pid_t pid);
+Result<std::vector<std::string>> unwind_process(pid_t pid, const std::function<bool()>& is_stopping);
 
 }  // namespace faultline::live

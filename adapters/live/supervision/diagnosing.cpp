@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <thread>
 
 #include <faultline/text.hpp>
 
@@ -116,7 +117,7 @@ SystemEvent Supervisor::diagnose_exit(std::size_t node, SystemEvent exit) {
   return exit;
 }
 
-SystemEvent Supervisor::with_stall_cause(SystemEvent stall) {
+SystemEvent Supervisor::with_stall_cause(SystemEvent stall, const std::function<bool()>& is_stopping) {
   StallEvidence evidence{.leads = status_->roles(), .node_names = node_names()};
   const bool asks_for_leader = evidence.leads.empty() && cluster_.options.leads;
   const std::vector<NodeName> leaders = asks_for_leader ? cluster_.primaries() : std::vector<NodeName>();
@@ -147,7 +148,7 @@ SystemEvent Supervisor::with_stall_cause(SystemEvent stall) {
     const ClusterNode& node = cluster_.nodes[place.index];
     if (node.is_new && node.state() == State::down) absent.push_back(place.addresses.peer_advertise.to_string());
   }
-  if (const auto repeated = find_repeated_line(logs, absent)) {
+  if (const auto repeated = find_repeated_line(logs, absent, is_stopping)) {
     // Beside a failed call, the routine of a sound node would only split one cause by the settings of the run. What
     // another follower logs has nothing to do with one that lags.
     const bool is_of_stuck_node = std::ranges::find(logs, repeated->node, &StallLog::node)->is_stuck;
@@ -175,9 +176,11 @@ SystemEvent Supervisor::with_stall_cause(SystemEvent stall) {
 }
 
 // All members count, since a follower may be stuck because its leader has lost a thread.
-std::string Supervisor::describe_dead_threads(bool includes_earlier_processes) {
+std::string Supervisor::describe_dead_threads(bool includes_earlier_processes,
+                                              const std::function<bool()>& is_stopping) {
   std::map<std::string, std::vector<NodeName>> nodes_by_death;
   for (const std::size_t node : cluster_.members()) {
+    if (is_stopping()) break;
     const NodeDaemon& daemon = *cluster_.nodes[node].daemon;
     const std::uint64_t start = nodes_[node].log_start;
     std::string exception = dead_thread_between(daemon, start, nodes_[node].log->size_at(Instant::max()));
@@ -193,11 +196,12 @@ std::string Supervisor::describe_dead_threads(bool includes_earlier_processes) {
   return text;
 }
 
-Result<std::vector<std::string>> Supervisor::ask_for_stacks(std::size_t node) {
+Result<std::vector<std::string>> Supervisor::ask_for_stacks(std::size_t node,
+                                                            const std::function<bool()>& is_stopping) {
   const NodeDaemon& daemon = *cluster_.nodes[node].daemon;
   const std::uint64_t log_end = nodes_[node].log->size_at(Instant::max());
   if (!cluster_.options.stacks_command) {
-    if (are_local()) return dump_threads(daemon, log_end);
+    if (are_local()) return dump_threads(daemon, log_end, is_stopping);
     return Error::environment("it runs in a container or on another machine");
   }
   const pid_t pid = cluster_.nodes[node].pid();
@@ -206,16 +210,24 @@ Result<std::vector<std::string>> Supervisor::ask_for_stacks(std::size_t node) {
   spec.command = std::move(command.command);
   spec.environment = std::move(command.environment);
   Result<std::string> output = std::string();
-  cluster_.wait_unlocked([&] { output = cluster_.machines->run(spec); });
+  cluster_.wait_unlocked([&] {
+    const std::jthread watcher([&](const std::stop_token& is_over) {
+      while (!is_over.stop_requested() && !is_stopping()) std::this_thread::sleep_for(std::chrono::milliseconds(20));
+      if (is_stopping()) cluster_.machines->stop_waiting();
+    });
+    output = cluster_.machines->run(spec);
+  });
   if (!output) return Error::environment(output.error().message, "check [node] stacks");
   // A command that sends a signal prints nothing itself.
-  return output.value().empty() ? await_dump(daemon, log_end) : plain_lines(output.value());
+  return output.value().empty() ? await_dump(daemon, log_end, is_stopping) : plain_lines(output.value());
 }
 
-std::vector<std::string> Supervisor::stacks_of(std::size_t node, EqualStacks& equal) {
+std::vector<std::string> Supervisor::stacks_of(std::size_t node, EqualStacks& equal,
+                                               const std::function<bool()>& is_stopping) {
   constexpr std::size_t most_lines = 400, widest = 300;
   const NodeName& name = cluster_.places[node].name;
-  auto dump = ask_for_stacks(node);
+  auto dump = ask_for_stacks(node, is_stopping);
+  if (!dump && is_stopping()) return {"No stacks of " + name + ": the run was interrupted."};
   if (!dump)
     return {"No stacks of " + name + ": " +
             with_remedy(dump.error(), "name a command that prints them in [node] stacks")};
@@ -228,7 +240,7 @@ std::vector<std::string> Supervisor::stacks_of(std::size_t node, EqualStacks& eq
   return lines;
 }
 
-void Supervisor::examine_stuck_nodes(std::vector<SystemEvent> failures) {
+void Supervisor::examine_stuck_nodes(std::vector<SystemEvent> failures, const std::function<bool()>& is_stopping) {
   const bool wants_stacks = !std::exchange(has_examined_, true);
   // The history may have the same lag already, but without the cause that was read while it lasted.
   if (lag_) std::erase_if(failures, is_lag);
@@ -247,9 +259,9 @@ void Supervisor::examine_stuck_nodes(std::vector<SystemEvent> failures) {
   for (SystemEvent& event : failures) {
     // An event with a cause was found earlier in the run, and a fault may have restarted its nodes since.
     const bool is_earlier = !event.cause.empty();
-    if (!is_earlier) event = with_stall_cause(std::move(event));
+    if (!is_earlier) event = with_stall_cause(std::move(event), is_stopping);
     if (event.kind != SystemEvent::Kind::restart_failed)
-      append_sentence(event.detail, describe_dead_threads(is_earlier));
+      append_sentence(event.detail, describe_dead_threads(is_earlier, is_stopping));
   }
   std::map<std::size_t, std::vector<std::string>> stacks;
   EqualStacks equal;
@@ -260,8 +272,8 @@ void Supervisor::examine_stuck_nodes(std::vector<SystemEvent> failures) {
         order, [&](std::size_t node) { return std::ranges::count(event.nodes, cluster_.places[node].name) > 0; });
     if (event.kind == SystemEvent::Kind::restart_failed) order.erase(others.begin(), others.end());
     for (const std::size_t node : order) {
-      if (wants_stacks && !stacks.contains(node) && runs(node) && !cluster_.stopping)
-        stacks[node] = stacks_of(node, equal);
+      if (wants_stacks && !stacks.contains(node) && runs(node) && !cluster_.stopping && !is_stopping())
+        stacks[node] = stacks_of(node, equal, is_stopping);
       event.stack.insert(event.stack.end(), stacks[node].begin(), stacks[node].end());
     }
     event.time = steady_now();

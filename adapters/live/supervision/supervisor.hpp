@@ -77,7 +77,7 @@ class Supervisor {
   // See Target::check_final_state().
   Result<void> check_final_state(const std::function<bool()>& is_stopping);
   // See Target::examine_stuck_nodes(). Only the first call collects stacks.
-  void examine_stuck_nodes(std::vector<SystemEvent> failures);
+  void examine_stuck_nodes(std::vector<SystemEvent> failures, const std::function<bool()>& is_stopping);
   // The files of assertions on other machines are read only then.
   void fetch_assertions();
 
@@ -155,10 +155,10 @@ class Supervisor {
   [[nodiscard]] std::vector<NodeName> node_names() const;
   [[nodiscard]] SystemEvent with_diagnosis(SystemEvent event, CrashEvidence evidence) const;
   SystemEvent diagnose_exit(std::size_t node, SystemEvent exit);
-  SystemEvent with_stall_cause(SystemEvent stall);
-  std::string describe_dead_threads(bool includes_earlier_processes);
-  Result<std::vector<std::string>> ask_for_stacks(std::size_t node);
-  std::vector<std::string> stacks_of(std::size_t node, EqualStacks& equal);
+  SystemEvent with_stall_cause(SystemEvent stall, const std::function<bool()>& is_stopping = {});
+  std::string describe_dead_threads(bool includes_earlier_processes, const std::function<bool()>& is_stopping);
+  Result<std::vector<std::string>> ask_for_stacks(std::size_t node, const std::function<bool()>& is_stopping);
+  std::vector<std::string> stacks_of(std::size_t node, EqualStacks& equal, const std::function<bool()>& is_stopping);
 
   void count_exit_after_healing(std::size_t node);
   Result<Indices> start_members_that_are_down();

@@ -112,6 +112,7 @@ TEST(RepeatedLine, IsTheComplaintAndNotTheRoutine) {
   logs[0].recent += repeated("retrying", 80) + repeated("failed to send snapshot", 7);
   EXPECT_EQ(find_repeated_line(logs).value().line, "failed to send snapshot 6");
   EXPECT_EQ(find_repeated_line(logs).value().count, 7U);
+  EXPECT_FALSE(find_repeated_line(logs, {}, [] { return true; })) << "an interrupt ends the search";
 }
 
 TEST(RepeatedLine, IsNotAboutANodeThatWasAddedAndNeverStarted) {

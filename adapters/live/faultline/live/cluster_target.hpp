@@ -59,7 +59,9 @@ class ClusterTarget : public Target {
   Result<void> check_final_state(const std::function<bool()>& is_stopping) override {
     return cluster_->check_final_state(is_stopping);
   }
-  void examine_stuck_nodes(const std::vector<SystemEvent>& events) override { cluster_->examine_stuck_nodes(events); }
+  void examine_stuck_nodes(const std::vector<SystemEvent>& events, const std::function<bool()>& is_stopping) override {
+    cluster_->examine_stuck_nodes(events, is_stopping);
+  }
   std::vector<SystemEvent> take_events(Instant now) override { return cluster_->take_events(now); }
   [[nodiscard]] std::vector<NodeView> view_nodes(Instant now) const override { return cluster_->view_nodes(now); }
   [[nodiscard]] Gate* gate() override { return cluster_->gate(); }

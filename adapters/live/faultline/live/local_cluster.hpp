@@ -175,7 +175,7 @@ class LocalCluster final : public FaultPort, public EventPort {
   void supervise(Duration recovery_limit);
   void observe_now();
   Result<void> check_final_state(const std::function<bool()>& is_stopping);
-  void examine_stuck_nodes(const std::vector<SystemEvent>& events);
+  void examine_stuck_nodes(const std::vector<SystemEvent>& events, const std::function<bool()>& is_stopping);
   std::vector<SystemEvent> take_events(Instant now);
   FileCalls take_file_calls();
   [[nodiscard]] std::vector<NodeView> view_nodes(Instant now) const;

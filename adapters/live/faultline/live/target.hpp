@@ -58,7 +58,8 @@ struct Target {
   virtual Result<void> check_final_state(const std::function<bool()>& /*is_stopping*/) { return {}; }
   // The last step of a run. For each stall among its events, finds what is stuck, collects the stacks of the nodes, and
   // records the event again with these. That may end the daemons.
-  virtual void examine_stuck_nodes(const std::vector<SystemEvent>& /*events*/) {}
+  virtual void examine_stuck_nodes(const std::vector<SystemEvent>& /*events*/,
+                                   const std::function<bool()>& /*is_stopping*/) {}
   // What was recorded since the last call, on the clock on which it is `now`. Never waits.
   virtual std::vector<SystemEvent> take_events(Instant /*now*/) { return {}; }
   // The latest of each node of a supervised cluster, spares last, on the same clock. Waits for no fault.
