@@ -149,7 +149,7 @@ class LiveRun {
                           .nodes = target_.nodes(),
                           .limit = config_.system.recovery_limit,
                           .is_durable = !config_.system.description || config_.system.description->is_durable};
-    if (config_.check.consistency == "eventual" && !has_one_final_read())
+    if (config_.check.consistency == "eventual")
       recovery.has_converged = std::bind_front(&LiveRun::has_converged, this);
     if (running_ != nullptr) recovery.departed = [this] { return running_->departed(); };
     recovery.waited = [this] { return operator_ ? operator_->waited() : Duration(); };
@@ -169,9 +169,6 @@ class LiveRun {
     const auto verdict = check(history, config_.workload.model, options);
     return !verdict || searched(verdict.value()) == VerdictKind::valid;
   }
-
-  // Maelstrom's counters get all their time to converge, and no second chance.
-  [[nodiscard]] bool has_one_final_read() const { return config_.workload.model.ends_with("counter"); }
 
   // What the target has observed since the last call, as notes.
   std::vector<Event> take_events(Instant now) {
@@ -226,7 +223,7 @@ class LiveRun {
   // The service watch reports its failures only after the nodes were examined, so their logs are read once more.
   SystemEvent with_examined_detail(SystemEvent event, Instant now) {
     if (!event.is_finding()) return event;
-    target_.examine_stuck_nodes({event});
+    target_.examine_stuck_nodes({event}, [] { return interrupts() > 0; });
     for (const SystemEvent& examined : target_.take_events(now)) {
       if (examined.kind == event.kind && examined.cause == event.cause) event.detail = examined.detail;
     }
@@ -240,7 +237,7 @@ class LiveRun {
     if (is_examined) {
       checked = check_final_state(result.history);
       target_.observe_now();
-      target_.examine_stuck_nodes(system_events(result.history));
+      target_.examine_stuck_nodes(system_events(result.history), [] { return interrupts() > 0; });
     }
     probes_.was_interrupted = interrupts() > 0;
     if (compares_running_members())
@@ -298,11 +295,6 @@ class LiveRun {
     Plan plan{.main = std::move(main)};
     if (!config_.faults.packages.empty()) plan.heal = plan_.faults.heal;
     plan.final = final_reads_for(plan_.workload, config_.check.consistency);
-    if (has_one_final_read()) {
-      plan.final = [this](const History& history) {
-        return sequence({sleep(config_.system.recovery_limit), plan_.workload.final_reads(history)});
-      };
-    }
     plan.recovery = recovery;
     return plan;
   }
@@ -312,7 +304,6 @@ class LiveRun {
                        .seed = config_.seed,
                        .time_limit = operator_ ? Duration::max() : config_.time_limit,
                        .operation_timeout = config_.operation_timeout};
-    if (has_one_final_read()) options.final_limit += config_.system.recovery_limit;
     options.replace_after = config_.replace_after;
     options.overlaps_faults = config_.faults.schedule.has_value();
     options.holds_faults = may_hold_faults(config_.faults);

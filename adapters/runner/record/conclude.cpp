@@ -145,6 +145,7 @@ std::optional<Certificate> check_history(const RunConfig& config, ReportInput& i
     input.ending = Ending::harness_failure;
     input.failure = input.properties.back().doubt;
   }
+  if (withdraw_losses_of_router(input)) return std::nullopt;
   return std::move(judged.value().certificate);
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "adapters/maelstrom/figures.hpp"
 #include "fault_goals.hpp"
 #include "history/base/phrases.hpp"
 #include "run_info.hpp"
@@ -42,6 +43,40 @@ void add_operation_evidence(const RunConfig& config, ReportInput& input) {
     goals.push_back({TestGoal::Area::operation, function, 0, 0, "it was not sampled", TestGoal::Need::listed});
   }
   put_first(input.goals, goals);
+}
+
+bool withdraw_losses_of_router(ReportInput& input) {
+  if (!input.run || !input.run->versions.contains(maelstrom::dropped_messages_fact)) return false;
+  const auto is_loss = [](std::string_view name) {
+    return name == "lost-write" || name == "divergence" || name == "lost-message" || name == "poll-skip";
+  };
+  const Verdict& verdict = *input.verdict;
+  // A linearizable store may stall when messages are lost, but must not answer wrongly.
+  const bool shows_loss = verdict.consistency && std::ranges::any_of(verdict.anomalies, is_loss, &Anomaly::name);
+  if (verdict.kind == VerdictKind::invalid && !shows_loss) return false;
+  const auto observed =
+      std::erase_if(input.observed, [&](const Finding& finding) { return is_loss(finding.detector); });
+  if (!shows_loss && observed == 0) return false;
+  Verdict undecided{.model = verdict.model,
+                    .engine = verdict.engine,
+                    .operations = verdict.operations,
+                    .keys = verdict.keys,
+                    .failed_operations = verdict.failed_operations,
+                    .open_operations = verdict.open_operations,
+                    .isolation = verdict.isolation,
+                    .consistency = verdict.consistency};
+  if (undecided.consistency) undecided.consistency->proofs.clear();
+  undecided.reason =
+      "Undecided: data is missing, but Faultline's router dropped messages that may have carried it. "
+      "Lower --rate, or send fewer or smaller messages.";
+  input.verdict = std::move(undecided);
+  input.certificate_verified = {};
+  for (Property& property : input.properties) {
+    if (property.id != "durability") continue;
+    property.count = 0;
+    property.lack = "the router dropped messages";
+  }
+  return true;
 }
 
 }  // namespace faultline::runner

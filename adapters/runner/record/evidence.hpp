@@ -13,5 +13,8 @@ namespace faultline::runner {
 void add_fault_evidence(const RunConfig& config, ReportInput& input);
 // REQUIRES: the input has its verdict.
 void add_operation_evidence(const RunConfig& config, ReportInput& input);
+// Maelstrom's nodes may rely on a network that loses nothing unasked. If the router has dropped messages, this replaces
+// the findings about missing data by the verdict unknown. Returns whether it replaced the verdict. REQUIRES: there is one.
+bool withdraw_losses_of_router(ReportInput& input);
 
 }  // namespace faultline::runner
