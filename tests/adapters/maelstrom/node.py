@@ -97,6 +97,40 @@ class Broadcast(Set):
         return {'messages': list(self.elements)}
 
 
+class LazySet(Set):
+    """It asks its peers for their elements only once it has answered a read."""
+
+    def on_read(self, body: Body) -> Body:
+        for peer in self.peers:
+            self.call(peer, {'type': 'pull'}, self.on_gossip)
+        return super().on_read(body)
+
+    def on_pull(self, body: Body) -> Body:
+        return {'elements': list(self.elements)}
+
+    def tick(self) -> None:
+        pass
+
+
+class FloodingSet(Set):
+    """While it starts, and does not read, n0 sends itself more than the router keeps for a node."""
+
+    def on_init(self, body: Body) -> Body:
+        reply = super().on_init(body)
+        for _ in range(24 if self.name == 'n0' else 0):
+            self.send(self.name, {'type': 'gossip', 'elements': [], 'padding': 'x' * 2**20})
+        return reply
+
+
+class Proxy(Node):
+    """It hands each request to n0, and n0 hands it to lin-kv. The client stays the source."""
+
+    def on_read(self, body: Body) -> None:
+        self.send('lin-kv' if self.name == 'n0' else 'n0', body, source=self.sender)
+
+    on_write = on_cas = on_read
+
+
 class OnService(Node):
     """The broken node uses a store that loses writes."""
 
@@ -166,9 +200,23 @@ class Kafka(OnService):
         return {'offsets': {key: offset for key, offset in committed if key in body['keys']}}
 
 
+class ShardedKafka(Kafka):
+    """Only n0 answers polls with messages. The broken node has room for three messages of a key."""
+
+    def __init__(self, flaw: str) -> None:
+        super().__init__('')
+        self.is_bounded = bool(flaw)
+
+    def on_poll(self, body: Body) -> Calls:
+        reply = yield from super().on_poll(body if self.name == 'n0' else {'offsets': {}})
+        return {'msgs': {key: [record for record in records if record[0] < 6 or not self.is_bounded]
+                         for key, records in reply['msgs'].items()}}
+
+
 NODES: dict[str, type[Node]] = {
     'echo': Echo, 'unique-ids': UniqueIds, 'broadcast': Broadcast, 'g-set': Set, 'g-counter': Counter, 'pn-counter': Counter,
     'lin-kv': Raft, 'txn-list-append': Transactions, 'txn-rw-register': Transactions, 'kafka': Kafka,
+    'lazy-set': LazySet, 'flooding-set': FloodingSet, 'proxy': Proxy, 'sharded-kafka': ShardedKafka,
 }
 print('started with', json.dumps(sys.argv[1:]), file=sys.stderr)
 NODES[sys.argv[1]](''.join(sys.argv[2:])).run()

@@ -1,11 +1,13 @@
 """Maelstrom's command line, nodes that misbehave, and the other subcommands with the target maelstrom."""
 import json
+import signal
 
 from as_a_user import ROOT, AsAUser
 
 NODE = ROOT / 'tests/adapters/maelstrom/node.py'
 ECHO = f'faultline maelstrom test -w echo --bin {NODE} echo --nodes n1 --rate 50 --time-limit 1'
 TARGET = f'--target maelstrom --bin {NODE} --seed 1'
+SET = f'faultline run {TARGET} -w g-set --nodes 2 --concurrency 2 --nemesis none --time-limit 1s --recovers-within 3s'
 
 
 class Nodes(AsAUser):
@@ -45,13 +47,45 @@ class Nodes(AsAUser):
         self.expect(f'{ECHO} overloads --node-count 5 --time-limit 60', 3, r'sent more than the \d+ messages a second')
         self.assertNotIn('stalled', self.said)
 
+    def test_a_node_is_not_accused_of_a_loss_if_the_router_dropped_messages(self) -> None:
+        self.expect(f'{SET} --server-flags flooding-set', 0, r'warning: Faultline dropped \d+ messages')
+        self.expect(f'{SET} --server-flags "flooding-set broken"', 2, "data is missing, but Faultline's router dropped")
+        self.assertNotRegex(self.said, 'lost-write|✓ No acknowledged')
+        self.sh('faultline report runs/latest', 2)
+
+    def test_a_set_is_read_only_once_at_the_end(self) -> None:
+        self.expect(f'{SET} --server-flags lazy-set', 1, 'lost-write')
+        requests = [event for event in self.history() if event['type'] == 'invoke']
+        self.assertEqual([(event['f'], 'final?' in event) for event in requests[-3:]], [('add', False), ('read', True), ('read', True)])
+
+    def test_a_forwarded_request_crosses_partitions_and_a_service_answers_its_client(self) -> None:
+        self.expect(f'faultline maelstrom test -w lin-kv --bin {NODE} proxy --node-count 2 --rate 50 --time-limit 3 --seed 1 '
+                    '--nemesis partition --nemesis-interval 1', 0, r'0\.00 between servers')
+        messages = map(json.loads, self.read('runs/latest/messages.jsonl').splitlines())
+        self.assertEqual({message['fate'] for message in messages if (message['from'], message['to']) == ('n1', 'n0')}, {'delivered'})
+
+    def test_a_script_without_an_interpreter_line_is_run_by_the_shell(self) -> None:
+        self.write('start', f'exec {NODE} "$@"\n')
+        self.expect(f'chmod +x start; {ECHO} --bin ./start', 0, 'Echoed correctly')
+
+    def test_an_interrupt_ends_the_collection_of_stacks(self) -> None:
+        self.write('tools/eu-stack', f'#!/bin/sh\necho >> {self.folder}/calls\nexec sleep 600\n')
+        self.sh('chmod +x tools/eu-stack; touch said')
+        run = self.start(f'env PATH=$PWD/tools:$PATH faultline run {TARGET} -w echo --server-flags "echo hangs" --nemesis none '
+                         '--time-limit 1s --operation-timeout 500ms --recovers-within 2s > said 2>&1')
+        self.eventually((self.folder / 'calls').exists, lambda: self.read('said'))
+        run.send_signal(signal.SIGINT)
+        run.wait(timeout=14)  # The unwinder's own limit is 15 s.
+        self.assertEqual(self.read('calls'), '\n')
+        self.assertIn('stalled', self.read('said'))
+
     def test_too_little_availability_is_a_finding(self) -> None:
         self.sh(f'{ECHO} refuses --availability 0.5')
         self.expect(f'{ECHO} refuses --availability total', 1, 'required availability is 100 %')
 
     def test_a_restarted_node_is_greeted_again_and_finds_its_directory(self) -> None:
         kill = self.schedule((1, 0.3, {'kind': 'kill', 'nodes': ['n0', 'n1', 'n2']}))
-        self.valid(f'{TARGET} -w broadcast --server-flags broadcast {kill}', 3)
+        self.valid(f'{TARGET} -w broadcast --server-flags broadcast --recovers-within 5s {kill}', 3)
         self.assertEqual(self.read('runs/latest/messages.jsonl').count('"type":"topology_ok"'), 6)
         self.sh('faultline replay runs/latest')
 

@@ -56,6 +56,23 @@ TEST(Codec, ATransactionMustComeBackWithItsOwnSteps) {
     EXPECT_FALSE(takes(steps)) << steps;
 }
 
+TEST(Codec, APollKeepsKeysThatWereNotRequestedButDoesNotCommitThem) {
+  const Event poll{.f = "poll", .value = json(R"([["poll",{"1":0}]])")};
+  const Value reply = json(R"({"type":"poll_ok","msgs":{"1":[[0,5]],"2":[[3,6]],"2000000000":[[0,1]]}})");
+  const Event completion = completion_for(find_workload("kafka").value(), poll, reply).value();
+  EXPECT_EQ(completion.value, json(R"([["poll",{"1":[[0,5]],"2":[[3,6]]}]])"));
+  EXPECT_EQ(commit_after(poll, completion).value().value, json(R"({"1":0})"));
+}
+
+TEST(Codec, CommittedOffsetsMustBeIntegersByKey) {
+  const auto takes = [](const char* offsets) {
+    const Value reply = Value::map({{"type", "list_committed_offsets_ok"}, {"offsets", json(offsets)}});
+    return completion_for(find_workload("kafka").value(), {.f = "assign"}, reply).ok();
+  };
+  for (const char* offsets : {"null", "{}", R"({"1":4})"}) EXPECT_TRUE(takes(offsets)) << offsets;
+  for (const char* offsets : {"4", "[4]", R"({"1":"4"})"}) EXPECT_FALSE(takes(offsets)) << offsets;
+}
+
 TEST(Topology, EachShapeHasItsNeighbours) {
   const auto of_n2 = [](const std::string& shape) {
     const Options options = read_options({"topology=" + shape}).value();
@@ -98,6 +115,13 @@ TEST(Links, APartitionDropsWhatWasSentBeforeItInItsDirectionOnly) {
   links.cut({{"n1", {"n0"}}});
   EXPECT_TRUE(links.take(Instant(10ms)).value().is_lost);
   EXPECT_FALSE(links.take(Instant(10ms)).value().is_lost);
+}
+
+TEST(Links, AMessageWithAClientAsItsSourceCrossesAPartitionAtOnce) {
+  Links links({.mean = 10ms}, Rng(1));
+  links.cut({{"n1", {"n0"}}});
+  links.send({.from = "n0", .to = "n1", .source = "c3"}, Instant());
+  EXPECT_FALSE(links.take(Instant()).value().is_lost);
 }
 
 TEST(Links, AClogHoldsABoundedAmountAndReleasesItInOrder) {

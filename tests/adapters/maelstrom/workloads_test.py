@@ -31,6 +31,9 @@ class Workloads(AsAUser):
     def test_broadcast(self) -> None:
         self.tells_apart('broadcast', 'lost', f'--topology line --latency 100 {PARTITIONS}')
         self.assertRegex(self.passed, r'stable latencies: median \d{3,} ms')
+        *_, last, final = [event for event in self.history() if event['process'] >= 0 and event['type'] == 'invoke'][:-5]
+        self.assertEqual((last['f'], final['final?']), ('add', True))
+        self.assertGreaterEqual(final['time'] - last['time'], 10e9)
 
     def test_g_set(self) -> None:
         self.tells_apart('g-set', 'lost', '--latency 20 --latency-dist exponential')
@@ -57,6 +60,12 @@ class Workloads(AsAUser):
     def test_kafka(self) -> None:
         self.tells_apart('kafka', 'inconsistent-offset|non-monotonic', '--key-count 2 --max-writes-per-key 20')
         self.assertIn('commit_offsets_ok', self.read('runs/latest/messages.jsonl'))
+
+    def test_kafka_owes_each_message_to_the_final_polls_of_some_node(self) -> None:
+        test = (f'faultline maelstrom test -w kafka --bin {HERE}/node.py sharded-kafka --node-count 2 --key-count 5 '
+                '--rate 60 --time-limit 2 --seed 1')
+        self.sh(test)
+        self.expect(f'{test} broken', 1, 'lost-message.*never polled, not even at the end')
 
     def test_log_of_a_description(self) -> None:
         self.write('s.toml', f'''nodes = 1
