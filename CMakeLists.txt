@@ -35,7 +35,7 @@ find_package(CLI11 ${needed})
 find_package(tomlplusplus ${needed})
 if(FAULTLINE_PARTS STREQUAL "all")
   find_package(OpenSSL REQUIRED)
-  # The heap of what simulates: with glibc's a long simulation gets slower as it goes on (docs/benchmarks.md). Sanitizers bring their own.
+  # The heap of what simulates: with glibc's a long simulation gets slower as it goes on (docs/results/benchmarks.md). Sanitizers bring their own.
   if(NOT FAULTLINE_SANITIZE)
     find_library(FAULTLINE_HEAP mimalloc REQUIRED)
   endif()

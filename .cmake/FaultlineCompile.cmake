@@ -1,4 +1,4 @@
-# How sources are compiled: warnings, sanitizers, the compiler cache, and precompiled headers. docs/installing.md has the costs.
+# How sources are compiled: warnings, sanitizers, the compiler cache, and precompiled headers. docs/setup/installing.md has the costs.
 #
 # The build types:
 #   Quick     compiles in the least time; the launcher and the tests share it

@@ -36,4 +36,4 @@ jobs:
         uses: actions/upload-artifact@v6
         with:
           name: benchmarks
-          path: docs/benchmarks.md
+          path: docs/results/benchmarks.md

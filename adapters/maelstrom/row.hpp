@@ -1,4 +1,4 @@
-// Nodes that are written for Jepsen's Maelstrom, as a system under test. docs/maelstrom.md is the manual.
+// Nodes that are written for Jepsen's Maelstrom, as a system under test. docs/your-store/maelstrom.md is the manual.
 #pragma once
 
 #include <faultline/live/target_row.hpp>

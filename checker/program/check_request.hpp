@@ -8,7 +8,7 @@
 
 namespace faultline::program {
 
-// The members of the request as JSON, without its id and braces. docs/model-programs.md defines them.
+// The members of the request as JSON, without its id and braces. docs/checking/model-programs.md defines them.
 std::string check_request(const History& history, std::string_view model);
 
 }  // namespace faultline::program

@@ -122,7 +122,7 @@ class LogReader {
   [[nodiscard]] Error malformed(EventIndex event, std::string_view expected) const {
     return input_error(history_, event,
                        fmt::format("expected {}, found {}", expected, clip(history_.value(event).to_string(), 60)),
-                       "docs/logs.md shows the operations of the model log");
+                       "docs/checking/logs.md shows the operations of the model log");
   }
 
   Result<void> add(const Operation& operation) {

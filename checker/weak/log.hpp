@@ -1,5 +1,5 @@
 // A history of Kafka's sends and polls, by key. The checker (log_check.cpp) and the verifier (log_verify.cpp) share this
-// reading. Pure. docs/logs.md has the definitions.
+// reading. Pure. docs/checking/logs.md has the definitions.
 //
 // A Refutation cites first the operation that got the wrong answer. Its `key` is the name of a Partition.
 #pragma once

@@ -11,7 +11,7 @@
 // wrong is told without the column. Kind bad_input (exit 64) is a wrong file, environment (exit 3) a file that cannot be
 // read. Nothing is skipped silently: whatever a reader ignores or rearranges comes back as a counted remark.
 //
-// What every reader does with an event, whatever its format (docs/histories.md has examples):
+// What every reader does with an event, whatever its format (docs/checking/histories.md has examples):
 //   - whoever invokes is a client. Numbers stay; names ("client-2", "1", :reader, 1.0) get numbers that no other client
 //     has, in order of appearance, and travel as the extra field "process": see client_names.hpp. Process -1 and
 //     `nemesis` are no clients, and neither is a name whose `info` ends nothing: their events become notes.

@@ -1,4 +1,5 @@
-// Player: plays composed episodes on one cluster, one after the other. docs/episodes.md describes the steps.
+// Player: plays composed episodes on one cluster, one after the other. docs/finding-bugs/episodes.md describes the
+// steps.
 //
 // It is a pure state machine. It takes the time, views of the nodes and completions, and returns the next faults,
 // operations and notes. Every wait is bounded, and a situation is noted only if it was seen. One thread.

@@ -1,4 +1,5 @@
-// Scenario: the steps of the Raft suite, of walks and of episodes. docs/architecture.md shows how to write a test.
+// Scenario: the steps of the Raft suite, of walks and of episodes. docs/internals/architecture.md shows how to write a
+// test.
 //
 // A script calls these functions in the order of its story. Each only records a step, so the needs of a variant are
 // known before any cluster runs. A Node is a part in that story, and gets its name when the step that returned it is

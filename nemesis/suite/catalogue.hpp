@@ -1,4 +1,4 @@
-// The tests of the Raft suite, each the counterexample of one rule. docs/suite.md describes them. Pure.
+// The tests of the Raft suite, each the counterexample of one rule. docs/your-store/suite.md describes them. Pure.
 //
 // A variant of a test is played as a ComposedEpisode, so schedules, replays and saved findings take it like any other.
 #pragma once

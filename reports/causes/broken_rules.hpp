@@ -1,4 +1,4 @@
-// Makes findings of the rules that a run's messages have broken. docs/messages.md says when. Pure.
+// Makes findings of the rules that a run's messages have broken. docs/your-store/messages.md says when. Pure.
 #pragma once
 
 #include <faultline/report.hpp>

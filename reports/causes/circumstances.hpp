@@ -1,4 +1,5 @@
-// Circumstances: what the roles and terms of the nodes say about a read that missed a write. See docs/causes.md.
+// Circumstances: what the roles and terms of the nodes say about a read that missed a write. See
+// docs/concepts/causes.md.
 #pragma once
 
 #include "losses.hpp"

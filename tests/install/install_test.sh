@@ -20,8 +20,8 @@ cmake -S "$consumer" -B "$scratch/build" -G Ninja -DCMAKE_PREFIX_PATH="$scratch/
 cmake --build "$scratch/build" >"$scratch/log" 2>&1 || { cat "$scratch/log"; exit 1; }
 "$scratch/build/consumer"
 
-# The commands of docs/your-protocol.md work on a copy of the installed example, and the example's own tests pass.
+# The commands of docs/simulation/your-protocol.md work on a copy of the installed example, and the example's own tests pass.
 cp -r "$scratch/prefix/usr/share/faultline/mycore" "$scratch/core"
 cd "$scratch/core"
-CMAKE_PREFIX_PATH=$scratch/prefix/usr CXXFLAGS="$flags -O0" "$consumer/../../readme/commands.py" "$scratch/prefix/usr/share/doc/faultline/docs/your-protocol.md"
+CMAKE_PREFIX_PATH=$scratch/prefix/usr CXXFLAGS="$flags -O0" "$consumer/../../readme/commands.py" "$scratch/prefix/usr/share/doc/faultline/docs/simulation/your-protocol.md"
 ctest --test-dir build --output-on-failure --no-tests=error

@@ -20,7 +20,7 @@ RUN_BY = {
     'tests/tiers/suite_test.py': ['.ci/run', "tests/run -R '^history'", 'tests/run --checks', 'tests/run --changed',
                                   'tests/run --all', 'tests/bench/build ci all', 'tests/bench/page'],
 }
-# These are tests themselves. docs/testing.md says why all but the first are in no tier.
+# These are tests themselves. docs/internals/testing.md says why all but the first are in no tier.
 TESTS = ['tests/lint', 'tests/install/stand-ins', 'tests/kernel/run', 'tests/bench/recurrence HUNT', 'tests/kubernetes/install',
          'tests/bench/messages']
 # Commands of other programs that a page refers to.
@@ -36,7 +36,7 @@ def lines_that_are_run():
     lines = [line for page in [*PAGES, ROOT / 'tests/readme/inline.md'] for line in commands(page.read_text())]
     lines += re.findall(r'^\{\{(.*)\}\}$', (ROOT / 'tests/bench/page.md').read_text(), re.M)
     # systems.catalogue.real_* run these.
-    for page in ('docs/known-behaviour.md', 'docs/bugs-found.md'):
+    for page in ('docs/results/documented-anomalies.md', 'docs/results/bugs-found.md'):
         lines += [line for line in inline_commands(ROOT / page, ROOT, set()) if line.startswith('faultline run --target')]
     return lines + [line for listed in RUN_BY.values() for line in listed] + TESTS + NOT_OURS
 

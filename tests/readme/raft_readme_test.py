@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Every command of docs/raftd.md runs and prints what the README says, and what talks to the gateway does so on etcd too.
+"""Every command of docs/internals/raftd.md runs and prints what the README says, and what talks to the gateway does so on etcd too.
 
 usage: raft_readme_test.py RAFTD README    Behind a command, `# exit N` states its exit code, else 0, and `# prints TEXT` what it prints.
 

@@ -126,12 +126,12 @@ class Reference(AsAUser):
 
     def test_the_page_of_benchmarks_has_the_text_of_its_template(self):
         texts = re.split(r'^\{\{.*\}\}$', (ROOT / 'tests/bench/page.md').read_text(), flags=re.M)
-        self.assertTrue(re.fullmatch(r'\|.*?'.join(map(re.escape, texts)), (ROOT / 'docs/benchmarks.md').read_text(), re.S),
-                        'docs/benchmarks.md differs from tests/bench/page.md')
+        self.assertTrue(re.fullmatch(r'\|.*?'.join(map(re.escape, texts)), (ROOT / 'docs/results/benchmarks.md').read_text(), re.S),
+                        'docs/results/benchmarks.md differs from tests/bench/page.md')
 
     def test_the_page_of_known_bugs_is_what_its_script_writes(self):
         self.sh(f'{ROOT}/tests/bench/bugs --trials 0 --page page.md')
-        self.assertEqual(self.read('page.md'), (ROOT / 'docs/known-bugs.md').read_text())
+        self.assertEqual(self.read('page.md'), (ROOT / 'docs/results/detection-rates.md').read_text())
 
     def test_every_link_and_path_of_the_manual_exists(self):
         self.assertEqual(problems(ROOT, is_source=True), [])

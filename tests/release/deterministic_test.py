@@ -187,5 +187,5 @@ class Deterministic(AsAUser):
         self.expect(f'faultline replay hunt/{found["directory"]}', 1, SAME)
 
     def test_the_commands_of_the_manual_end_as_it_says(self):
-        self.sh(f'python3 -B {ROOT}/tests/readme/readme_test.py {FAULTLINE} {ROOT}/docs/deterministic.md')
+        self.sh(f'python3 -B {ROOT}/tests/readme/readme_test.py {FAULTLINE} {ROOT}/docs/finding-bugs/deterministic.md')
         self.assertIn('[1] faultline replay', self.said)

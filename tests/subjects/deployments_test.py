@@ -123,7 +123,7 @@ class Manual(Rows):
         caches = json.loads(subprocess.check_output(['go', 'env', '-json', 'GOCACHE', 'GOMODCACHE']))
         host = own_network() + '.1'
         self.environment.update(caches, KV_HOST=host, CGO_ENABLED='0', GOFLAGS='-trimpath', PATH=f'{self.environment["PATH"]}:{os.environ["PATH"]}')
-        manual = (ROOT / 'docs/your-deployment.md').read_text()
+        manual = (ROOT / 'docs/deployments/your-own-raft.md').read_text()
         self.addCleanup(self.sh, 'cd kv; sh cluster stop')
         self.sh(''.join(re.findall(r'(?ms)^```sh\n(.*?)^```', manual)).replace('127.0.0.1', host))
         rows = re.findall(r'(?m)^  ([^\w\s] .+?)  ', manual)

@@ -1,4 +1,4 @@
-"""Each known bug of a Raft library is reached by a short schedule, and its control is silent. docs/known-bugs.md lists them.
+"""Each known bug of a Raft library is reached by a short schedule, and its control is silent. docs/results/detection-rates.md lists them.
 
 A schedule reaches its bug only in some runs, so each test tries several seeds.
 """

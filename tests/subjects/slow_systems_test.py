@@ -31,7 +31,7 @@ class SlowSystems(Rows):
 
     def test_ratis_does_not_restart_after_a_power_loss_behind_a_received_snapshot(self):
         self.sh(f'ln -s {self.directory_of(RATIS)} ratis')
-        command = re.search(r'^faultline run .*\n.*', (ROOT / 'docs/ratis-snapshot-sync.md').read_text(), flags=re.M)[0]
+        command = re.search(r'^faultline run .*\n.*', (ROOT / 'docs/results/ratis-snapshot-sync.md').read_text(), flags=re.M)[0]
         self.shows(command, 'damaged snapshot')
         self.sh(command + ' --set sync-received=true')
 
@@ -51,7 +51,7 @@ class SlowSystems(Rows):
 
     def nats_row(self, issue):
         self.environment['PATH'] = f'{self.directory_of("nats-2.15.3")}:{self.environment["PATH"]}'
-        return 'faultline run --target nats --seed 1 ' + re.search(rf'issue {issue}\) \| `(.*?)`', (ROOT / 'docs/known-behaviour.md').read_text())[1]
+        return 'faultline run --target nats --seed 1 ' + re.search(rf'issue {issue}\) \| `(.*?)`', (ROOT / 'docs/results/documented-anomalies.md').read_text())[1]
 
     def test_nats_serves_a_replica_that_has_lost_messages_of_a_damaged_block(self):
         command = self.nats_row(7549)

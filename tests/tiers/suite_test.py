@@ -110,7 +110,7 @@ class Suite(AsAUser):
     def test_the_commands_of_the_manual_build_and_select_their_tests(self):
         self.write('CMakeLists.txt', PROJECT.replace('remote.two pages.one', 'remote.two pages.one nemesis.one readme.reference.one')
                    + 'add_custom_target(nemesis_test COMMAND touch ran-nemesis_test WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}/build)')
-        self.assertEqual(self.ran(f'cmake --preset quick && {ROOT}/tests/readme/commands.py {ROOT}/docs/testing.md'),
+        self.assertEqual(self.ran(f'cmake --preset quick && {ROOT}/tests/readme/commands.py {ROOT}/docs/internals/testing.md'),
                          ['nemesis.one', 'nemesis_test', 'readme.reference.one'])
 
     def test_the_inline_commands_of_the_manual_select_tests_and_measure_the_tiers(self):
@@ -126,13 +126,13 @@ class Suite(AsAUser):
         self.write('CMakeLists.txt', PROJECT.replace('NONE', 'CXX') + ''.join(f'add_custom_target({name})\n' for name in targets.split()))
         self.write('tests/bench/page.md', '{{machine}}\n{{table}}\n')
         self.write('table', '#!/bin/sh\necho "| row |"\n')
-        self.sh(f'mkdir docs; chmod +x table; cp {ROOT}/tests/bench/page tests/bench/page')
+        self.sh(f'mkdir -p docs/results; chmod +x table; cp {ROOT}/tests/bench/page tests/bench/page')
         self.expect('tests/bench/page', 1, 'Commit or stash')
         self.sh('git add .; git commit -qm Benchmarks; tests/bench/page')
-        page = self.read('docs/benchmarks.md')
+        page = self.read('docs/results/benchmarks.md')
         self.assertRegex(page, r'(?s)\| commit \| %s \|.*\| row \|\n$' % self.sh('git rev-parse --short=8 HEAD').strip())
         self.expect('echo exit 1 >>table; git commit -qam Break; tests/bench/page', 1, 'is unchanged')
-        self.assertEqual(self.read('docs/benchmarks.md'), page)
+        self.assertEqual(self.read('docs/results/benchmarks.md'), page)
 
     def test_a_pattern_builds_only_what_its_tests_need(self):
         self.write('main.cpp', 'int main() {}')

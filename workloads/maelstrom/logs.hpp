@@ -1,4 +1,4 @@
-// The generators of the workloads `log` and `kafka`. docs/logs.md has their operations. Pure; not installed.
+// The generators of the workloads `log` and `kafka`. docs/checking/logs.md has their operations. Pure; not installed.
 //
 // The generator keeps the position of each consumer, so that clients need no state: a poll is invoked as
 // [["poll", {key: first offset}]]. The completion of an `assign` may have the extra field `committed-offsets`, a map

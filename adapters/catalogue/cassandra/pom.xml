@@ -1,4 +1,4 @@
-<!-- The jars of the server. docs/catalogue.md has the command that fetches them. -->
+<!-- The jars of the server. docs/systems/catalogue.md has the command that fetches them. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>example</groupId>

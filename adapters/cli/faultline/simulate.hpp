@@ -1,4 +1,4 @@
-// Your own protocol in the simulator: this header, and the library faultline::sim. docs/your-protocol.md has an example.
+// Your own protocol in the simulator: this header, and the library faultline::sim. docs/simulation/your-protocol.md has an example.
 #pragma once
 
 #include <faultline/sim/group.hpp>

@@ -36,9 +36,8 @@ inline constexpr ReferenceRow finding_classes[] = {
      "The status probe shows two leaders in a term, or a term or commit index that went back. Signature: which of "
      "these"},
     {"Nodes of a live run", "broken-rule",
-     "A [message between the nodes](../messages.md) breaks a rule of Raft. Signature: the rule, and whether a restart, "
-     "a "
-     "power loss or a disk error lay between the messages"},
+     "A [message between the nodes](../your-store/messages.md) breaks a rule of Raft. Signature: the rule, and whether "
+     "a restart, a power loss or a disk error lay between the messages"},
     {"Nodes of a live run", "diverged",
      "With all faults healed, nodes have different digests at one position or different members, or a node never "
      "catches up; or etcd's "

@@ -155,7 +155,7 @@ std::string exit_codes_page() {
 }
 
 std::string suite_page() {
-  std::string page = "[The Raft suite](../suite.md) explains how to run them.\n";
+  std::string page = "[The Raft suite](../your-store/suite.md) explains how to run them.\n";
   for (const suite::Topic& topic : suite::topics()) {
     page += fmt::format("\n## {}\n{}", topic.title,
                         table_head({"test", "rule", "situation", "decisive facts of its first variant", "variants"}));
@@ -177,7 +177,7 @@ std::string suite_page() {
 
 std::string walks_page() {
   std::string page =
-      "[Walks](../walks.md) explains them. NODE is `leader`, `partner`, `other` or `spare`.\n" +
+      "[Walks](../finding-bugs/walks.md) explains them. NODE is `leader`, `partner`, `other` or `spare`.\n" +
       fmt::format("N is from 1 to {}. No step can follow `progress-without`.\n", suite::WalkStep::largest_number) +
       table_head({"step", "what happens", "fault groups beside `partition`"});
   for (const suite::StepKind& kind : suite::step_kinds()) {
@@ -204,12 +204,14 @@ constexpr Topic topics[] = {
      }},
     {"descriptions", "Keys of a description",
      [] {
-       return "[Descriptions](../descriptions.md) explains how the keys work together, and lists the placeholders.\n" +
+       return "[Descriptions](../your-store/descriptions.md) explains how the keys work together, and lists the "
+              "placeholders.\n" +
               grouped_tables(systems::description_keys, "key");
      }},
     {"campaigns", "Keys of a campaign file",
      [] {
-       return "[Campaigns and CI](../campaigns.md) has examples.\n" + grouped_tables(campaign::campaign_keys, "key");
+       return "[Campaigns and CI](../finding-bugs/campaigns.md) has examples.\n" +
+              grouped_tables(campaign::campaign_keys, "key");
      }},
     {"schedules", "Faults and triggers of a schedule", schedules_page},
     {"suite", "Tests of the Raft suite", suite_page},

@@ -20,7 +20,7 @@ std::vector<systems::Finding> examine_messages(live::Target& target) {
   const std::string problem = escape_controls(summary.problem);
   if (summary.messages == 0)
     return {{degraded, "messages", "none of Raft's was recognised: " + problem,
-             "if it uses Raft, describe them under [messages]; see docs/messages.md"}};
+             "if it uses Raft, describe them under [messages]; see docs/your-store/messages.md"}};
   std::vector<systems::Finding> findings{{ok, "messages", "read as " + summary.format, {}}};
   for (const std::string& example : reader.examples()) findings.back().what += "\n  " + escape_controls(example);
   if (!summary.confirmation.empty())

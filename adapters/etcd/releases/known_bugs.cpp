@@ -19,7 +19,8 @@ struct KnownBug {
   bool live::Symptom::* needs = nullptr;
 };
 
-constexpr std::string_view progress_race = "the progress race of docs/etcd-progress-bug.md (not reported upstream)";
+constexpr std::string_view progress_race =
+    "the progress race of docs/results/etcd-progress-bug.md (not reported upstream)";
 
 // The first row that matches is taken.
 constexpr KnownBug known_bugs[] = {
@@ -54,7 +55,7 @@ constexpr KnownBug known_bugs[] = {
     {progress_race, "progress-overtaken: below the start", "", "",
      "clients that request progress and then add a watch from a future revision to the same stream; this form loses no "
      "event"},
-    {"the prev_kv race of docs/etcd-prev-kv-bug.md (not reported upstream)",
+    {"the prev_kv race of docs/results/etcd-prev-kv-bug.md (not reported upstream)",
      "watch-wrong-prev-kv: missing in the first events", "", "",
      "watches with prev_kv on keys that are written while the watch is created"},
 };

@@ -1,4 +1,5 @@
-// An actions file: shell commands that strike a running cluster. docs/deployments.md describes the format. Pure.
+// An actions file: shell commands that strike a running cluster. docs/deployments/actions.md describes the format.
+// Pure.
 #pragma once
 
 #include <map>

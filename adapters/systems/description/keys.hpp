@@ -15,7 +15,7 @@ inline constexpr ReferenceRow description_keys[] = {
     {"Top level", "version",
      "A command that prints the version. The run records its first dotted number, for daemons on this machine"},
     {"Top level", "durable", "`false` declares that the system may lose acknowledged writes"},
-    {"Top level", "messages", "How the [messages between the nodes](../messages.md) are read"},
+    {"Top level", "messages", "How the [messages between the nodes](../your-store/messages.md) are read"},
     {"Top level", "node", "How a node starts, and how it is probed"},
     {"Top level", "files",
      "As a list: further files, directories and globs that a bundle includes, relative to the description. As a table: "
@@ -23,8 +23,8 @@ inline constexpr ReferenceRow description_keys[] = {
      "`[files.n1]` adds files for one node"},
     {"Top level", "bundle-files", "The same as the list `files`, for a description that also has the table `[files]`"},
     {"Top level", "model",
-     "The command of a [model program](../model-programs.md). If it declares operations, it is the default workload, "
-     "and tables of requests may name them. Otherwise its properties are checked under every workload"},
+     "The command of a [model program](../checking/model-programs.md). If it declares operations, it is the default "
+     "workload, and tables of requests may name them. Otherwise its properties are checked under every workload"},
     {"Top level", "keyed", "`false` if the system is one object, such as one queue. A workload then uses one key"},
     {"Top level", "cluster", "Steps that concern all nodes"},
     {"Top level", "membership", "Commands for `--nemesis membership,wipe`"},
@@ -276,7 +276,8 @@ inline constexpr ReferenceRow description_keys[] = {
     {"[needs.NAME]", "files", "Instead of a program: globs of a file"},
     {"[hunt]", "avoid", "Fault groups that the system does not promise to survive"},
     {"[messages]", "proto", "The `.proto` file of the nodes' gRPC service, or a list of such files"},
-    {"[messages]", "decoder", "A command that [decodes](../decoders.md) a format which Faultline does not know"},
+    {"[messages]", "decoder",
+     "A command that [decodes](../your-store/decoders.md) a format which Faultline does not know"},
     {"[messages]", "skip", "The [rules](suite.md#rules-of-messages) that the system is not meant to keep"},
     {"[messages]", "read", "`false` leaves the messages unread"},
     {"[messages]", "term", "The field with the sender's term"},

@@ -128,7 +128,8 @@ Decoded decoded_answer(std::string_view line) try {
   if (!problem.is_null()) decoded.problem = text_of_bytes(text_key(problem).as_text());
   return decoded;
 } catch (const Unreadable& error) {
-  unreadable("its answer is wrong: " + error.problem + "; print only answers to stdout, as in docs/decoders.md");
+  unreadable("its answer is wrong: " + error.problem +
+             "; print only answers to stdout, as in docs/your-store/decoders.md");
 }
 
 std::string closing_request(std::uint64_t connection) {

@@ -1,4 +1,5 @@
-// A user's decoder program, which reads every connection of a cluster. docs/decoders.md describes its protocol.
+// A user's decoder program, which reads every connection of a cluster. docs/your-store/decoders.md describes its
+// protocol.
 #pragma once
 
 #include "reader.hpp"

@@ -6,7 +6,7 @@ import re
 from as_a_user import HAS_NAMESPACES, ROOT, AsAUser, needs_root
 
 NAMES = sorted(path.parent.name for path in ROOT.glob('adapters/catalogue/*/system.toml'))
-MANUAL = (ROOT / 'docs/known-behaviour.md').read_text()
+MANUAL = (ROOT / 'docs/results/documented-anomalies.md').read_text()
 TRIES = 8  # The rarest row of the manual's table is found by every second run.
 
 
@@ -111,7 +111,7 @@ class Catalogue(AsAUser):
     def test_real_nats_is_valid_or_loses_a_message_as_observed(self):
         """Only one run in four loses it, on a busy machine, so the manual gives this command two results."""
         self.skip_unless_installed('nats')
-        [command] = re.findall(r'`(faultline run --target [^`]*)`', (ROOT / 'docs/bugs-found.md').read_text())
+        [command] = re.findall(r'`(faultline run --target [^`]*)`', (ROOT / 'docs/results/bugs-found.md').read_text())
         self.sh(' '.join(command.split()) + ' --recovers-within 3m', None)
         self.assertEqual(self.code, 1 if 'lost-write' in self.said else 0, self.said[-6000:])
 

@@ -46,7 +46,7 @@ class ModelProgram(AsAUser):
         self.write('h.jsonl', events(('write', 1, 1), ('read', None, 1)))
 
     def job_queue(self):
-        page = (ROOT / 'docs/model-programs.md').read_text()
+        page = (ROOT / 'docs/checking/model-programs.md').read_text()
         for name, text in re.findall(r"^cat > (\S+) <<'END'\n(.*?)^END$", page, flags=re.S | re.M):
             self.write(name, text)
         return f'{JOBS} --concurrency 3 --keys 2 ' + self.schedule((1, 0.2, {'kind': 'kill', 'nodes': ['n1']}))

@@ -62,7 +62,7 @@ class ProgramProperties(AsAUser):
 
     def jepsen_rule(self, program):
         """The client and the description are those of the manual's job queue."""
-        page = (ROOT / 'docs/model-programs.md').read_text()
+        page = (ROOT / 'docs/checking/model-programs.md').read_text()
         for name, text in re.findall(r"^cat > jobs/(\S+) <<'END'\n(.*?)^END$", page, flags=re.S | re.M):
             self.write(f'db/{name}', text)
         shutil.copytree(ROOT / 'tests/adapters/systems/jepsen_rules', self.folder / 'db', dirs_exist_ok=True)

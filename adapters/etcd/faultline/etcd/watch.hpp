@@ -1,4 +1,5 @@
-// One watch stream as a client sees it: the `watch` operations of docs/mvcc.md to etcd's messages, and back. Pure.
+// One watch stream as a client sees it: the `watch` operations of docs/systems/mvcc.md to etcd's messages, and back.
+// Pure.
 //
 // Messages are in the JSON form of the gateway, one object each. Fragments are joined. An answer to a progress request
 // names no watch; it is recorded for every watch that is created and not being cancelled, as etcd's own client delivers

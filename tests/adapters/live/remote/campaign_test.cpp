@@ -74,7 +74,7 @@ TEST(RemoteManual, ItsCommandsWork) {
   FL_SKIP_UNLESS(packet_faults_work());
   Nodes nodes;
   int commands = 0;
-  for (const std::string& line : split(live::test::read_file(source_path("docs/remote-hosts.md")), '\n')) {
+  for (const std::string& line : split(live::test::read_file(source_path("docs/your-store/remote-hosts.md")), '\n')) {
     if (!line.starts_with("faultline ")) continue;
     std::vector<std::string> words = split(line.substr(line.find(' ') + 1), ' ');
     std::ranges::replace(words, "nodes.toml", nodes.write_inventory().string());

@@ -1,5 +1,5 @@
 // Inventory: which remote nodes there are, how to reach them, and how a system under test is driven on them. A TOML file,
-// whose keys docs/remote-hosts.md lists.
+// whose keys docs/your-store/remote-hosts.md lists.
 //
 // Reading reports every problem at once, each as FILE:LINE:COLUMN, and never a value of variables or secrets.
 #pragma once
