@@ -79,7 +79,8 @@ Result<Event> with_committed_offsets(const Event& assign, const Value& offsets) 
   const auto is_offset = [](const Value::Entry& entry) { return entry.second.is_integer() || entry.second.is_null(); };
   if (!offsets.is_null() && !(offsets.is_map() && std::ranges::all_of(offsets.as_map(), is_offset)))
     return Error::environment("`offsets` must map keys to integers");
-  return assign.with(committed_offsets_field, offsets);
+  // Users may read `committed`. The checker does not, since that name is an outcome in other histories.
+  return assign.with("committed", offsets).with(committed_offsets_field, offsets);
 }
 
 // Keys that were not requested are recorded too, since their messages may be invented.

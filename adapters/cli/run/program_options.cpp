@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <cmath>
+#include <filesystem>
 
 #include <faultline/text.hpp>
 #include "adapters/model/command.hpp"
@@ -88,8 +89,14 @@ Result<void> settle_model_program(Settings& settings) {
   }
   command = model::anchored(command, model_directory(settings));
   const auto abilities = model::abilities(model::located(command, model_directory(settings)));
-  if (!abilities) return abilities.error();
   const bool names_built_in = settings.given("workload") && !is_named;
+  if (!abilities) {
+    // A bundle has the files of its description's program only if the run used it, and then it gives the option.
+    std::error_code ignored;
+    const bool is_bundle =
+        std::filesystem::exists(std::filesystem::path(model_directory(settings)) / "../finding.toml", ignored);
+    return names_built_in && !is_given && is_bundle ? Result<void>() : abilities.error();
+  }
   // A description's program with operations of its own knows nothing about the description's other workloads.
   if (names_built_in && !is_given && abilities.value().has_operations) return {};
   if (names_built_in && abilities.value().has_step)
