@@ -66,7 +66,8 @@ runs:
           branch fetch "$earlier" "$HISTORY"
           set -- campaign "${CAMPAIGN:?name a campaign or a system}" --history "$earlier"
         else
-          set -- suite --system "$SYSTEM" ${CAMPAIGN:+--known "$CAMPAIGN"}
+          set -- suite --system "$SYSTEM"
+          [ ! -e "$CAMPAIGN" ] || set -- "$@" --known "$CAMPAIGN"
           # The default branch gets no baseline, so it keeps failing until a bug is fixed or accepted.
           if [ "$GITHUB_REF" != "$MAIN" ]; then
             branch fetch "$earlier" "$BASELINE"
@@ -77,10 +78,14 @@ runs:
         as_root faultline "$@" ${BUDGET:+--budget "$BUDGET"} $OPTIONS --out "$OUT" || code=$?
         as_root chown -fhR "$(id -u)" "$OUT" "$earlier" || true
         [ ! -e "$OUT/annotations.txt" ] || cat "$OUT/annotations.txt"
-        if [ -z "$SYSTEM" ]; then
-          branch push "$earlier" "$HISTORY"
-        elif [ "$GITHUB_REF" = "$MAIN" ] && [ $code -le 1 ]; then
-          branch push "$OUT" "$BASELINE"
+        if [ "$GITHUB_REF" = "$MAIN" ] || [ "${GITHUB_EVENT_NAME-}" = schedule ]; then
+          if [ -z "$SYSTEM" ]; then
+            branch push "$earlier" "$HISTORY"
+          elif [ $code -le 1 ]; then
+            branch push "$OUT" "$BASELINE"
+          else
+            echo "::warning::this suite has no verdict, so pull requests keep the previous baseline"
+          fi
         fi
         faultline-nights trim "$OUT" "$MEGABYTES" || true
         exit $code

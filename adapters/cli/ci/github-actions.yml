@@ -25,7 +25,7 @@ jobs:
     timeout-minutes: 20
     concurrency:
       group: faultline-suite-${{ github.ref }}
-      cancel-in-progress: true
+      cancel-in-progress: ${{ github.event_name == 'pull_request' }} # the main branch has to finish its baseline
     steps:
       - uses: actions/checkout@v6
       - run: sh -ec "$BUILD"

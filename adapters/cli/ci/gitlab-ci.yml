@@ -31,13 +31,14 @@
 .faultline-suite:
   extends: .faultline
   timeout: 20 minutes
-  interruptible: true
   script:
-    - set -- --system "$SYSTEM" --known "$CAMPAIGN" --budget "${SUITE_BUDGET:-5m}" $SUITE_OPTIONS
+    - set -- --system "$SYSTEM" --budget "${SUITE_BUDGET:-5m}" $SUITE_OPTIONS
+    - if [ -e "$CAMPAIGN" ]; then set -- "$@" --known "$CAMPAIGN"; fi
+    - if [ ! -e suite-baseline.json ]; then echo "there is no baseline in the cache"; fi
     # The default branch gets no baseline, so it keeps failing until a bug is fixed or accepted.
     - if [ -n "$CI_MERGE_REQUEST_IID" ] && [ -e suite-baseline.json ]; then set -- "$@" --baseline suite-baseline.json; fi
     - faultline suite "$@" --out faultline-suite || code=$?
-    - if [ $code -le 1 ]; then cp faultline-suite/suite.json suite-baseline.json; fi
+    - if [ $code -le 1 ]; then cp faultline-suite/suite.json suite-baseline.json; else echo "the previous baseline stays"; fi
     - faultline-nights trim faultline-suite 20 || true
     - exit $code
   artifacts:
@@ -49,6 +50,7 @@
 
 suite:
   extends: .faultline-suite
+  interruptible: true
   rules:
     - if: $SYSTEM && $CI_PIPELINE_SOURCE == "merge_request_event"
   cache: {key: suite-baseline, paths: [suite-baseline.json], unprotect: true, policy: pull}
