@@ -55,6 +55,8 @@ Changes changes_of(const std::optional<Comparison>& tests, const std::vector<Cam
   const auto add_open_row = [&changes](std::string_view label, std::string text) {
     if (!text.empty()) changes.rows.push_back({"?", "unknown", label, std::move(text)});
   };
+  add_open_row("Accepted", counted_names(tests->accepted, "test that passed fails with a known finding",
+                                         "tests that passed fail with a known finding"));
   add_open_row("Not confirmed", counted_names(tests->unconfirmed, "test that passed has met a finding",
                                               "tests that passed have met a finding"));
   add_open_row("No earlier result",
@@ -102,6 +104,7 @@ Value comparison_value(const Comparison& tests) {
                      {"fixed", list(tests.fixed)},
                      {"still_failing", list(tests.still_failing)},
                      {"still_passing", static_cast<std::int64_t>(tests.still_passing)},
+                     {"accepted", list(tests.accepted)},
                      {"unconfirmed", list(tests.unconfirmed)},
                      {"no_earlier_result", list(tests.failing_without_earlier_result)},
                      {"no_result_now", list(tests.no_longer_tested)}});

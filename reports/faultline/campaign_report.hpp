@@ -164,6 +164,8 @@ struct Comparison {
   std::vector<std::string> newly_failing = {}, fixed = {}, still_failing = {};
   std::vector<std::string> unconfirmed = {};  // They passed before, and have met a finding that is not shown to recur.
   std::vector<std::string> failing_without_earlier_result = {}, no_longer_tested = {};
+  std::vector<std::string> accepted =
+      {};  // They passed before, and now meet a finding whose [[known]] table names them.
   std::size_t still_passing = 0;
 };
 

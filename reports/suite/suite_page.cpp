@@ -199,7 +199,7 @@ std::string render_suite_html(const SuiteReport& report) {
   html.value_element("p", {}, fmt::format("{} · {} · {:.0f} s", report.scope(), report.counts_text(), report.seconds))
       .close("header");
   write_changes(html, changes_of(report.comparison, report.findings));
-  if (report.has_run_out_of_time) html.element("p", {{"class", "caveat"}}, report.left_out());
+  for (const std::string& caveat : report.caveats()) html.value_element("p", {{"class", "caveat"}}, caveat);
   write_problem_list(html, report);
   html.open("div", {{"class", "suite"}});
   write_test_list(html, report);

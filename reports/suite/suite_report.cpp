@@ -125,7 +125,8 @@ std::string SuiteReport::why_undecided() const {
   if (missing_shards > 0) return counted(missing_shards, "shard is", "shards are") + " missing";
   if (applying == 0) return "no test applies";
   if (count(undecided) > 0) return fmt::format("the runs of {} have no verdict", counted(count(undecided), "test"));
-  if (are_tests_named && reached < tests.size()) return "a test that --test names was not reached, or does not apply";
+  if (are_tests_named && reached < tests.size())
+    return "a test that --test names was blocked or not reached, or does not apply";
   if (2 * count(blocked) > applying)
     return fmt::format("{} of the {} tests that apply are blocked", count(blocked), applying);
   if (4 * reached < 3 * (applying - count(blocked)))
@@ -182,6 +183,15 @@ std::string SuiteReport::left_out() const {
   if (variants == 0) return "The budget ran out before the last repeats, and plays with other settings.";
   return fmt::format("The budget left out {}{}.", counted(variants, "variant"),
                      whole_tests.empty() ? ", but no whole test" : ", among them all of " + join(whole_tests, ", "));
+}
+
+std::vector<std::string> SuiteReport::caveats() const {
+  std::vector<std::string> sentences;
+  if (missing_shards > 0)
+    sentences.push_back("This result lacks the tests of " + counted(missing_shards, "shard") + ".");
+  if (has_run_out_of_time) sentences.push_back(left_out());
+  sentences.insert(sentences.end(), warnings.begin(), warnings.end());
+  return sentences;
 }
 
 std::string SuiteReport::counts_text() const {

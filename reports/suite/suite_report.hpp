@@ -87,7 +87,8 @@ struct SuiteReport {
   std::string shard = {};             // "2/4"; empty for a whole suite
   std::size_t missing_shards = 0;
   bool has_run_out_of_time = false;
-  Value marks = {};  // which a later suite reads as its baseline
+  std::vector<std::string> warnings = {};  // sentences about the [[known]] tables
+  Value marks = {};                        // which a later suite reads as its baseline
   std::optional<Comparison> comparison = {};
 
   [[nodiscard]] std::size_t count(SuiteState state) const;
@@ -107,6 +108,8 @@ struct SuiteReport {
   [[nodiscard]] std::string scope() const;
   // A sentence on what the budget has left out; empty if it was enough.
   [[nodiscard]] std::string left_out() const;
+  // Sentences on the missing shards and on the budget, and then the warnings.
+  [[nodiscard]] std::vector<std::string> caveats() const;
   // "24 passed, 1 failed, 6 do not apply"
   [[nodiscard]] std::string counts_text() const;
 };

@@ -206,7 +206,7 @@ std::string render_suite_terminal(const SuiteReport& report, const TerminalStyle
     if (!is_listed && !finding.repro.empty()) text += "  " + harmless(finding.repro) + "\n";
   }
   text += changes_for_terminal(changes_of(report.comparison, report.findings));
-  if (report.has_run_out_of_time) text += report.left_out() + "\n";
+  for (const std::string& caveat : report.caveats()) text += harmless(caveat) + "\n";
   if (!report.shard.empty()) text += "shard " + report.shard + ": ";
   text += fmt::format("{}, in {:.0f} s\n", report.counts_text(), report.seconds);
   if (const std::string reason = why_no_pass(report); !reason.empty()) text += "This is no pass: " + reason + ".\n";
@@ -224,8 +224,9 @@ std::string render_suite_markdown(const SuiteReport& report) {
   const auto folded = [](std::string_view title, const std::string& body) {
     return fmt::format("\n<details><summary>{}</summary>\n\n{}\n</details>\n", title, block(body));
   };
-  std::string text = fmt::format("## {}\n\n{}\n\n{}, in {:.0f} s. {}\n", prose(report.headline()),
-                                 prose(report.scope()), report.counts_text(), report.seconds, report.left_out());
+  std::string text =
+      fmt::format("## {}\n\n{}\n\n{}, in {:.0f} s. {}\n", prose(report.headline()), prose(report.scope()),
+                  report.counts_text(), report.seconds, prose(join(report.caveats(), " ")));
   if (const std::string reason = why_no_pass(report); !reason.empty())
     text += "\nThis is no pass: " + prose(reason) + ".\n";
   text += changes_for_markdown(changes_of(report.comparison, report.findings));
@@ -266,6 +267,8 @@ std::string render_suite_json(const SuiteReport& report) {
                              {"commit", report.commit},
                              {"utc", report.utc},
                              {"shard", report.shard},
+                             {"missing_shards", static_cast<std::int64_t>(report.missing_shards)},
+                             {"warnings", Value::list({report.warnings.begin(), report.warnings.end()})},
                              {"left_out", report.left_out()},
                              {"marks", report.marks},
                              {"comparison", report.comparison ? comparison_value(*report.comparison) : Value()},

@@ -115,6 +115,13 @@ reports::SuiteReport PlayedSuite::report(const std::string& directory) const {
   const TestMarks marks = marks_of(cases, report);
   report.marks = marks_to_value(marks);
   if (baseline) report.comparison = baseline->compare(marks);
+  report.warnings = warnings;
+  for (const std::string& test : accepted_tests) {
+    if (are_tests_named || !marks.contains(test) || marks.at(test).kind != TestMark::Kind::passed) continue;
+    report.warnings.push_back(
+        "A [[known]] table names " + test +
+        ", which has passed. If its bug is fixed, remove the table, or it will hide the next one.");
+  }
   return report;
 }
 
@@ -137,6 +144,8 @@ std::string to_json(const PlayedSuite& played) {
                                    {"seed", count_value(played.seed)},
                                    {"named", played.are_tests_named},
                                    {"baseline", baseline},
+                                   {"accepted_tests", list_of_strings(played.accepted_tests)},
+                                   {"warnings", list_of_strings(played.warnings)},
                                    {"cases", cases_to_value(played.cases, Pictures::kept)},
                                    {"findings", Value::list(std::move(findings))},
                                    {"messages", played.messages ? summary_note(*played.messages).value : Value()},
@@ -159,6 +168,8 @@ Result<PlayedSuite> played_suite_from(std::string_view json) {
                      .shard = {as_count(stored.get("shard")) - 1, as_count(stored.get("shards")), ""},
                      .seed = as_count(stored.get("seed")),
                      .are_tests_named = stored.get("named") == Value(true),
+                     .accepted_tests = strings_in<std::set<std::string>>(stored.get("accepted_tests")),
+                     .warnings = strings_in<std::vector<std::string>>(stored.get("warnings")),
                      .cases = cases_from_value(stored.get("cases")),
                      .seconds = as_seconds(stored.get("seconds")),
                      .is_interrupted = stored.get("interrupted") == Value(true),

@@ -16,6 +16,8 @@ struct PlayedSuite {
   std::uint64_t seed = 0;
   bool are_tests_named = false;
   std::optional<Baseline> baseline = {};
+  std::set<std::string> accepted_tests = {};  // those that a [[known]] table in force names
+  std::vector<std::string> warnings = {};
 
   SuiteCases cases = {};
   std::vector<CampaignFinding> findings = {};

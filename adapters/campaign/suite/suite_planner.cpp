@@ -157,15 +157,19 @@ SuitePlanner::Runs SuitePlanner::runs_owed(const SuiteCase& one, const Problems&
   constexpr std::size_t most_unexplained = 2;
   const FoundProblem* blocker = problems.blocker_of(one);
   if (!one.lack.empty() || problems.has_failed_premise(one)) return {};
-  if (const FoundProblem* own = problems.broken_rule_of(one.test); own != nullptr && !own->incident->is_known)
+  // A known finding must not hide a new one. But where the baseline has stopped at a failure, the variants after it
+  // would show other symptoms of that bug as new.
+  const auto ends_test = [&](const Incident& incident) {
+    return !incident.is_known || (use_ == Use::suite && baseline_.has_failed(one.test));
+  };
+  if (const FoundProblem* own = problems.broken_rule_of(one.test); own != nullptr && ends_test(*own->incident))
     return {};
   std::size_t passes = 0, unexplained = 0;
   bool has_failed = false, has_suspect = false;
   for (const SuiteCase& other : cases_) {
     if (other.test != one.test) continue;
     if (!other.is_minor()) passes += other.passes;
-    // A known finding must not hide a new one.
-    if (other.blame == Blame::cleared || other.main_incident().is_known) continue;
+    if (other.blame == Blame::cleared || !ends_test(other.main_incident())) continue;
     const bool is_blocked = problems.has_failed_premise(other);
     has_failed = has_failed || (other.blame == Blame::own && !is_blocked);
     has_suspect = has_suspect || (other.blame == Blame::suspected && !is_blocked && &other < &one);

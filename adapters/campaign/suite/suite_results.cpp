@@ -106,8 +106,7 @@ reports::SuiteProblem reported_problem(const FoundProblem& problem, const std::s
   if (one.recheck.is_confirmed() && !reported.is_known) {
     reported.why_new = fmt::format(
         "Its cause is known, but is not expected in {}, which failed again in {} of {} runs. If it is the same bug, "
-        "name "
-        "that test in `tests` of a [[known]] table.",
+        "name that test in `tests` of a [[known]] table.",
         one.test, one.recheck.failures, one.recheck.runs);
   }
   if (problem.test == nullptr && !problem.violation) {

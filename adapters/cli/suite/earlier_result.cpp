@@ -103,6 +103,8 @@ Result<void> add_baseline(campaign::Matrix& matrix, std::filesystem::path path) 
   if (!as_string(result->get("shard")).empty())
     return Error::bad_input("--baseline: " + path.string() + " is only one shard",
                             "name the result of `faultline merge`");
+  if (as_count(result->get("missing_shards")) > 0)
+    return Error::bad_input("--baseline: " + path.string() + " lacks some shards", "merge all of them");
   if (result->get("verdict") == Value("broken") || result->get("verdict") == Value("interrupted"))
     return Error::bad_input("--baseline: the suite of " + path.string() + " did not finish", "run it again");
   matrix.baseline = {as_string(result->get("utc")), as_string(result->get("commit")), marks_in_result(*result)};

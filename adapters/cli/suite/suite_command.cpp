@@ -1,5 +1,6 @@
 // faultline suite: lists the tests of the Raft suite, or plays them on a system and reports each.
 #include <faultline/formats.hpp>
+#include <faultline/text.hpp>
 
 #include <fmt/format.h>
 
@@ -74,6 +75,17 @@ std::string plan_of_shards(const Settings& settings, const campaign::Options& gi
   return plan;
 }
 
+void note_known_tables(const std::vector<KnownFinding>& tables, campaign::PlayedSuite& planned) {
+  for (const KnownFinding& table : tables) {
+    if (table.until >= planned.utc.substr(0, 10)) {
+      planned.accepted_tests.insert(table.tests.begin(), table.tests.end());
+    } else {
+      planned.warnings.push_back(fmt::format("The [[known]] table for {} expired on {}, and accepts nothing.",
+                                             escape_controls(table.names()), table.until));
+    }
+  }
+}
+
 Result<campaign::PlayedSuite> plan_suite(const Settings& settings, campaign::Matrix& matrix,
                                          campaign::SuiteCases cases) {
   const campaign::Subject& target = matrix.targets[matrix.hunt->target];
@@ -87,6 +99,7 @@ Result<campaign::PlayedSuite> plan_suite(const Settings& settings, campaign::Mat
   if (settings.given("known")) planned.known_option = " " + campaign::setting_words("known", settings.text("known"));
   if (settings.given("budget") && settings.duration("budget") <= Duration())
     return Error::bad_input("--budget must be more than 0s", "try --budget 5m");
+  note_known_tables(matrix.known, planned);
   if (settings.given("baseline")) {
     if (auto added = add_baseline(matrix, settings.text("baseline")); !added) return added.error();
     planned.baseline = matrix.baseline;
@@ -185,7 +198,6 @@ int suite_command(const Settings& settings, Console& console) {
     list_tests(planned.value().cases, console);
     return 0;
   }
-  warn_of_expired_failures(matrix, console);
   return play_suite(settings, matrix, std::move(planned).value(), subject.value().options, console);
 }
 

@@ -43,6 +43,11 @@ Result<fs::path> make_suite_directory(const fs::path& directory) {
   if (fs::exists(out / "results.jsonl", error) || fs::exists(out / "history.jsonl", error))
     return Error::bad_input(out.string() + ": this directory belongs to a run, hunt or campaign",
                             "name another one with --out");
+  for (const char* const name : {"index.html", "summary.md"}) {
+    if (fs::exists(out / name, error) && !is_suite_directory(out))
+      return Error::bad_input((out / name).string() + ": this file is not from a suite, and would be replaced",
+                              "name another directory with --out");
+  }
   // If this suite is killed, `merge` must not take the earlier one for it.
   if (is_suite_directory(out)) fs::remove(out / shard_file, error);
   fs::create_directories(out, error);

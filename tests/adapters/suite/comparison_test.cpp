@@ -124,6 +124,35 @@ TEST(Comparison, ATableThatNamesItsTestsNeedsNoBaseline) {
   EXPECT_FALSE(read_matrix("x.toml", "hunt.target = 'raft'\n" + known_digests("tests = ['figure-9']")).ok());
 }
 
+TEST(Comparison, ATestThatWasBlockedDoesNotInheritTheCauseOfItsBlocker) {
+  Nights nights;
+  nights.play("", failing_in({"snapshot-install"}));
+  ASSERT_FALSE(nights.history[0].marks.at("late-snapshot").out_of_reach.empty());
+  EXPECT_NE(nights.play(known_digests(), failing_in({"snapshot-install"})), 1);
+  EXPECT_EQ(nights.play(known_digests(), failing_in({"late-snapshot"})), 1);
+}
+
+TEST(Comparison, AForgottenTableIsPointedOutBeforeAndAfterItHidesAFailure) {
+  PlayedSuite played = play_against({}, "", failing_in({}));
+  played.accepted_tests = {"figure-8"};
+  EXPECT_EQ(played_suite_from(to_json(played)).value().report(".").warnings.size(), 1U);
+  Nights nights;
+  nights.play("", failing_in({}));
+  EXPECT_EQ(nights.play(known_digests("tests = 'figure-8'"), failing_in({"figure-8"})), 0);
+  EXPECT_EQ(nights.changes().accepted, Names{"figure-8"});
+}
+
+TEST(Comparison, ATestThatFailedInTheBaselineEndsAtItsFailureAgain) {
+  const Fails fails = failing_in({"figure-8"});
+  const auto failing_variants = [&](const Baseline& baseline) {
+    return marks_from_value(play_against(baseline, known_digests(), fails).report(".").marks)
+        .at("figure-8")
+        .failing.size();
+  };
+  EXPECT_LT(failing_variants({.marks = marks_from_value(play_against({}, "", fails).report(".").marks)}),
+            failing_variants({}));
+}
+
 TEST(Comparison, ARegressionCountsAlsoIfItsControlFails) {
   Nights nights;
   nights.play("", failing_in({}));
@@ -205,6 +234,7 @@ TEST(SuiteShards, AMissingShardIsNoPass) {
   const PlayedSuite shard = play_against({}, "", failing_in({}), {0, 2, ""});
   EXPECT_EQ(shard.report(".").exit_code(), 0);
   EXPECT_EQ(merge_suites({shard}).value().report(".").exit_code(), 2);
+  EXPECT_EQ(merge_suites({shard}).value().report(".").caveats(), Names{"This result lacks the tests of 1 shard."});
 }
 
 }  // namespace

@@ -28,6 +28,7 @@ std::vector<std::string>* list_for(const TestMark& earlier, const TestMark& now,
   if (now.kind == passed) return had_failed && has_recovered(earlier, now) ? &comparison.fixed : nullptr;
   if (had_failed || earlier.kind == harmed) return &comparison.still_failing;
   if (earlier.passed.empty()) return now.kind == harmed ? nullptr : &comparison.failing_without_earlier_result;
+  if (now.kind == known) return &comparison.accepted;
   return now.kind >= failed ? &comparison.newly_failing : &comparison.unconfirmed;
 }
 
@@ -42,7 +43,8 @@ Value marks_to_value(const TestMarks& marks) {
     for (const auto& [variant, gaps] : mark.passed) passed.emplace_back(variant, list_of_strings(gaps));
     tests.emplace_back(test, Value::map({{"mark", to_string(mark.kind)},
                                          {"passed", Value::map(std::move(passed))},
-                                         {"failing", list_of_strings(mark.failing)}}));
+                                         {"failing", list_of_strings(mark.failing)},
+                                         {"out_of_reach", list_of_strings(mark.out_of_reach)}}));
   }
   return Value::map(std::move(tests));
 }
@@ -56,6 +58,7 @@ TestMarks marks_from_value(const Value& value) {
     for (const auto& [variant, gaps] : entries_in(stored.get("passed")))
       mark.passed[as_string(variant)] = strings_in<std::set<std::string>>(gaps);
     mark.failing = strings_in<std::set<std::string>>(stored.get("failing"));
+    mark.out_of_reach = strings_in<std::set<std::string>>(stored.get("out_of_reach"));
   }
   return marks;
 }
@@ -67,13 +70,22 @@ bool Baseline::has_passed(const std::string& test, const std::string& variant, c
   return passed.contains(variant) && !passed.at(variant).contains(settings);
 }
 
+bool Baseline::was_out_of_reach(const std::string& test, const std::string& variant) const {
+  return marks.contains(test) && marks.at(test).out_of_reach.contains(variant);
+}
+
+bool Baseline::has_failed(const std::string& test) const {
+  return marks.contains(test) && marks.at(test).kind == TestMark::Kind::failed;
+}
+
 void Baseline::add_night(const TestMarks& night) {
   using enum TestMark::Kind;
   for (const auto& [test, now] : night) {
     TestMark& mark = marks[test];
+    if (mark.kind <= passed) mark.out_of_reach.insert(now.out_of_reach.begin(), now.out_of_reach.end());
     if (now.kind == untested || (now.kind == passed && !has_recovered(mark, now))) continue;
     if (now.kind == unconfirmed) continue;
-    if (now.kind != passed && now.kind != regressed) mark.passed.clear();
+    if (now.kind != passed && now.kind != regressed) mark = {};
     mark.kind = now.kind;
     mark.failing = now.failing;
     for (const auto& variant : now.passed) {

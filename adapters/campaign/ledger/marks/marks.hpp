@@ -21,7 +21,8 @@ struct TestMark {
   Kind kind = Kind::untested;
   // The variants that have passed, each with the settings with which it was planned and has no result.
   std::map<std::string, std::set<std::string>> passed = {};
-  std::set<std::string> failing = {};  // the variants that have met a finding
+  std::set<std::string> failing = {};       // the variants that have met a finding
+  std::set<std::string> out_of_reach = {};  // the variants that were blocked, or did not apply
 };
 std::string_view to_string(TestMark::Kind kind);
 
@@ -36,6 +37,8 @@ struct Baseline {
   std::set<std::string> accepted_findings = {};  // their ids
 
   [[nodiscard]] bool has_passed(const std::string& test, const std::string& variant, const std::string& settings) const;
+  [[nodiscard]] bool was_out_of_reach(const std::string& test, const std::string& variant) const;
+  [[nodiscard]] bool has_failed(const std::string& test) const;
   // Adds a later night. A test keeps its mark if that night has not played it, and a regression stays one until the
   // test passes again.
   void add_night(const TestMarks& night);

@@ -41,7 +41,8 @@ TestMark::Kind kind_of_mark(const reports::SuiteTest& test, const SuiteCases& ca
 
 bool is_unexpected(const Sighting& seen, const SuiteCase& one, const Baseline& baseline) {
   if (!seen.known.is_accepted || seen.named_tests.contains(one.test)) return false;
-  return seen.is_limited_to_tests || baseline.has_passed(one.test, one.variant, settings_key(one));
+  return seen.is_limited_to_tests || baseline.has_passed(one.test, one.variant, settings_key(one)) ||
+         baseline.was_out_of_reach(one.test, one.variant);
 }
 
 // A case that gets a cross by the suite's own standard has to pass more often to be excused.
@@ -63,7 +64,15 @@ std::size_t rechecks_owed(const SuiteCase& one, const SuiteCases& cases) {
 
 TestMarks marks_of(const SuiteCases& cases, const reports::SuiteReport& report) {
   TestMarks marks;
-  for (const reports::SuiteTest& test : report.tests) marks[std::string(test.name)].kind = kind_of_mark(test, cases);
+  for (const reports::SuiteTest& test : report.tests) {
+    TestMark& mark = marks[std::string(test.name)];
+    mark.kind = kind_of_mark(test, cases);
+    for (const reports::SuiteVariant& variant : test.variants) {
+      const bool is_out_of_reach =
+          variant.state == reports::SuiteState::blocked || variant.state == reports::SuiteState::inapplicable;
+      if (is_out_of_reach && mark.kind <= TestMark::Kind::passed) mark.out_of_reach.insert(variant.name);
+    }
+  }
   for (const SuiteCase& one : cases) {
     TestMark& mark = marks[one.test];
     if (mark.kind == TestMark::Kind::passed && one.passes > 0) mark.passed.try_emplace(one.variant);
