@@ -31,7 +31,8 @@ class TwinValues {
       for (const auto& [name, member] : value.as_map()) look_at(member);
     } else if (value.is_tagged()) {
       look_at(value.tagged_value());
-    } else if (const Value& first = first_spelling_.try_emplace(plainly(value), value).first->second; first != value) {
+    } else if (const Value& first = first_spelling_.try_emplace(plainly(value), value).first->second;
+               first.kind() != value.kind()) {
       twins_.emplace(first, value);
     }
   }

@@ -27,6 +27,8 @@ struct Layout {
   StatedSuccesses successes;
   // Set if values seem to be in a field that is not read. The history must then not be checked.
   std::optional<Error> misplaced;
+  // If returns are sums of a call and a duration: the most that the rounding of both can have taken from one.
+  Duration rounding = {};
 };
 
 struct LaidOut {

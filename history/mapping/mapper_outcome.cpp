@@ -70,7 +70,7 @@ std::variant<Mapper::Stated, Complaint> Mapper::stated_by(Role field, LineKind k
   return Complaint{
       0, fmt::format("expected ok, fail, info or timeout as the end of an operation, found {}", shown(*word)),
       fmt::format("say what it means with {}, where OUTCOME is ok, fail (it certainly had no effect), info (that is "
-                  "unknown) or absent (the key is missing)",
+                  "unknown), mismatch (a cas saw another value) or absent (the key is missing)",
                   mapping_.advice("OUTCOME=" + quoted_word(clip(word_of(*word), 80))))};
 }
 

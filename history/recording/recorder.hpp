@@ -76,6 +76,7 @@ class Recorder {
   [[nodiscard]] mapped::Mapper* event_mapper() { return event_mapper_; }
   // A mapper for the records of the current file. It lives as long as the recorder, which reports what it did.
   mapped::Mapper& map_records() { return mappers_.emplace_back(mapping_, account_); }
+  void note_rounding(Duration most) { rounding_ = std::max(rounding_, most); }  // see mapped::Layout
 
   // Counts an occurrence; the text of the first one is kept.
   void remark(std::string_view kind, std::string_view text, std::uint64_t count = 1);
@@ -119,6 +120,7 @@ class Recorder {
 
   ReadOptions options_;
   mapped::Mapping mapping_;
+  Duration rounding_ = {};
   mapped::Account account_;
   std::deque<mapped::Mapper> mappers_;  // one for each file that is not read by the standard names
   mapped::Mapper* event_mapper_ = nullptr;

@@ -249,7 +249,8 @@ mapped::Layout Recorder::layout() const {
                         .unread = mappers_.empty() ? unread_->names() : account_.unused_fields.texts(),
                         .implied = {},
                         .successes = account_.successes,
-                        .misplaced = misplaced_};
+                        .misplaced = misplaced_,
+                        .rounding = rounding_};
   for (const auto& [path, role] : account_.implied) layout.implied.push_back({.role = role, .path = path});
   std::set<std::string> listed;
   for (const mapped::Mapper& mapper : mappers_) {

@@ -55,6 +55,14 @@ Record::End end_in_result(const Record& record) {
   return role == mapped::Role::fail ? Record::End::fail : Record::End::info;
 }
 
+// The nanoseconds that the last digit of a number or date stands for.
+std::int64_t resolution_of(const Value& time, std::int64_t unit) {
+  const std::string text = mapped::word_of(time);
+  const std::size_t point = std::min(text.find_first_of(".,"), text.size());
+  for (std::size_t at = point + 1; at < text.size() && text[at] >= '0' && text[at] <= '9'; ++at) unit /= 10;
+  return unit;
+}
+
 }  // namespace
 
 std::string Records::spelling(std::string_view name) {
@@ -197,6 +205,17 @@ std::optional<Records::Refused> Records::add_durations(std::optional<std::int64_
       spans_[i].returned = spans_[i].call + static_cast<std::int64_t>(length);
   }
   return std::nullopt;
+}
+
+// Ticks without a unit are taken as exact.
+Duration Records::rounding(std::optional<std::int64_t> unit) const {
+  std::int64_t of_calls = never, of_durations = never;
+  for (const Record& record : records_) {
+    if (record.duration.is_null() || !record.returned.is_null()) continue;
+    of_calls = std::min(of_calls, resolution_of(record.call, as_written_ ? scale_ : unit.value_or(billion)));
+    of_durations = std::min(of_durations, resolution_of(record.duration, duration_unit_.value_or(0)));
+  }
+  return Duration(of_calls == never ? 0 : std::max<std::int64_t>(of_calls + of_durations - 1, 0));
 }
 
 Instant Records::instant(std::int64_t time) const {
@@ -354,6 +373,7 @@ RawEvent Records::completion(std::uint32_t i) const {
 std::optional<Records::Refused> Records::write_to(Recorder& recorder, std::optional<std::int64_t> unit) {
   if (auto refused = read_times(unit, recorder)) return refused;
   if (auto refused = add_durations(unit, recorder.mapping())) return refused;
+  recorder.note_rounding(rounding(unit));
   settle_results(recorder);
   settle_ends();
   number_clients(recorder);

@@ -81,6 +81,7 @@ class Records {
 
   std::optional<Refused> read_times(std::optional<std::int64_t> unit, Recorder& recorder);
   std::optional<Refused> read_times(Moments moments);
+  [[nodiscard]] Duration rounding(std::optional<std::int64_t> unit) const;  // see mapped::Layout
   std::optional<Refused> add_durations(std::optional<std::int64_t> unit, const mapped::Mapping& given);
   void settle_results(Recorder& recorder);
   void settle_ends();

@@ -2,6 +2,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <faultline/text.hpp>
+#include <map>
+#include <tuple>
 
 #include "cells.hpp"
 #include "mapping/vocabulary.hpp"
@@ -135,6 +139,41 @@ class TableFields {
   std::vector<Value::Entry> fields_;
 };
 
+// A program spells one number in one way. So if operations of one name have both 1.1 and 1.10 in a column, these are
+// different texts, which would be read as the same key or value.
+class Spellings {
+ public:
+  explicit Spellings(const TableFields& fields)
+      : name_column_(fields.column_of(mapped::Role::f)),
+        type_column_(fields.column_of(mapped::Role::type)),
+        columns_{fields.column_of(mapped::Role::key), fields.column_of(mapped::Role::value)} {}
+
+  std::optional<Error> look(const Rows& rows, const TableReader::Row& row, mapped::Members members) {
+    const std::size_t size = std::min(row.cells.size(), members.size());
+    const auto text_at = [&](std::size_t column) { return std::string(column < size ? row.cells[column].text : ""); };
+    for (const std::size_t column : columns_) {
+      if (column >= size || !members[column].second.is_real()) continue;
+      const std::string text = text_at(column);
+      const std::string& first =
+          first_
+              .try_emplace({members[column].second.as_real(), column, text_at(name_column_) + text_at(type_column_)},
+                           text)
+              .first->second;
+      if (first == text) continue;
+      return rows.error(
+          column,
+          {0, fmt::format("expected one spelling of each number, found {} and {}", clip(first, 40), clip(text, 40)),
+           "if they differ, quote the keys and values but not the other cells; otherwise write them alike"});
+    }
+    return std::nullopt;
+  }
+
+ private:
+  std::size_t name_column_, type_column_;
+  std::array<std::size_t, 2> columns_;
+  std::map<std::tuple<double, std::size_t, std::string>, std::string> first_;
+};
+
 // The first rows as maps, which show the columns that hold nested fields. What is wrong is reported when it is read.
 std::vector<Value> sample_rows(std::string_view head, const Header& header) {
   constexpr std::size_t most_rows = 200;
@@ -165,6 +204,7 @@ Result<void> read_operations(Rows& rows, const Header& header, std::span<const V
   TableFields fields(header, mapper.mapping());
   const std::size_t call_column = fields.column_of(mapped::Role::call);
   Thousands thousands;
+  Spellings spellings(fields);
   Records records;
   for (;;) {
     auto next = rows.next();
@@ -173,6 +213,7 @@ Result<void> read_operations(Rows& rows, const Header& header, std::span<const V
     if (row.line == 0) break;
     if (header.separator == ';' && call_column < row.cells.size()) thousands.look(row.cells[call_column], row.line);
     const mapped::Members members = fields.of(row, rows.cells());
+    if (auto doubt = spellings.look(rows, row, members)) return std::move(*doubt);
     guess.extend(members);
     if (auto complaint = records.add(mapper, members, row.line)) {
       const bool is_named = mapped::is_word(mapper.field(mapped::Role::f));
@@ -191,6 +232,7 @@ Result<void> read_events(Rows& rows, const Header& header, Recorder& recorder) {
   if (auto complaint = mapped::ColumnGuess(mapping).of_events(header.names))
     return rows.error(0, std::move(*complaint));
   TableFields fields(header, mapping);
+  Spellings spellings(fields);
   recorder.map_events(std::move(mapping));
   for (;;) {
     auto next = rows.next();
@@ -198,7 +240,9 @@ Result<void> read_events(Rows& rows, const Header& header, Recorder& recorder) {
     if (next.value().line == 0) return {};
     RawEvent raw;
     raw.event.line = next.value().line;
-    raw.fields = Value::map(fields.of(next.value(), rows.cells()));
+    const std::vector<Value::Entry>& members = fields.of(next.value(), rows.cells());
+    if (auto doubt = spellings.look(rows, next.value(), members)) return std::move(*doubt);
+    raw.fields = Value::map(members);
     if (auto complaint = recorder.add(std::move(raw))) return rows.error(0, std::move(*complaint));
   }
 }

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "adapters/platform/memory_left.hpp"
+#include "adapters/platform/read_file.hpp"
 #include "checker/hinges.hpp"
 #include "checker/txn/judge.hpp"
 #include "checking.hpp"
@@ -16,6 +17,7 @@
 #include "options/units.hpp"
 #include "reading/guesses.hpp"
 #include "reading/misreading.hpp"
+#include "reading/rounding.hpp"
 #include "reading/unchecked.hpp"
 #include "reports/causes/broken_rules.hpp"
 #include "reports/properties/program_properties.hpp"
@@ -78,8 +80,15 @@ std::vector<Finding> observed_in(const History& history, const Verdict& verdict,
   return node_findings(history, std::move(events));
 }
 
+bool was_run_with_program(const std::filesystem::path& history) {
+  const auto options = read_file(history.parent_path() / "run.toml");
+  return options && options.value().find("\nmodel-program = ") != std::string::npos;
+}
+
 // A program that fails is an error, unless that would hide a violation.
 Result<void> add_properties_of_program(ReportInput& input, const Settings& given, Console& console) {
+  if (!given.given("model-program") && was_run_with_program(input.source))
+    input.unchecked.emplace_back("the rules of this run's model program; name it with --model-program");
   if (reports::has_only_properties(input)) {
     input.unchecked.clear();
     if (!given.given("model")) console.note("only the program's properties are checked; --model adds a built-in model");
@@ -122,6 +131,17 @@ Checked without_memory(const std::string& path, const Settings& settings, Consol
   return {exit_code(input), render_verdict_json(input)};
 }
 
+// Bad input if the verdict depends on how the file was read. Otherwise a hint for a violation, which may be empty.
+Result<std::string> question_reading(const Loaded& loaded, const Verdict& verdict, const Settings& settings,
+                                     const Limits& limits) {
+  if (const auto sure = refuse_ambiguous_pairs(loaded.read, verdict, settings, limits); !sure) return sure.error();
+  auto hint = refuse_guesses(loaded, verdict, settings, limits);
+  if (!hint) return hint;
+  if (const auto sure = refuse_doubtful_pass(loaded, verdict, settings, limits); !sure) return sure.error();
+  if (const auto sure = refuse_rounded_violation(loaded, verdict, settings, limits); !sure) return sure.error();
+  return hint;
+}
+
 // Judges one history; several paths are its parts.
 Result<Checked> check_one(std::vector<std::string> paths, const Settings& given, Console& console) {
   const Settings settings = settings_of_model(given);
@@ -161,12 +181,8 @@ Result<Checked> check_one(std::vector<std::string> paths, const Settings& given,
     return in_file(join(paths, " + "), with_naming_advice(error, read.history, model, settings));
   }
   Judgement& judgement = judged.value();
-  if (const auto ambiguous = refuse_ambiguous_pairs(read, judgement.verdict, settings, limits); !ambiguous)
-    return in_file(path, ambiguous.error());
-  const auto hint = refuse_guesses(loaded.value(), judgement.verdict, settings, limits);
+  const auto hint = question_reading(loaded.value(), judgement.verdict, settings, limits);
   if (!hint) return in_file(path, hint.error());
-  if (const auto doubtful = refuse_doubtful_pass(read, judgement.verdict, settings, limits); !doubtful)
-    return in_file(path, doubtful.error());
   if (judgement.verdict.kind == VerdictKind::valid)
     input.unchecked = unchecked_parts(read, judgement.verdict, check_options(settings, read.format));
   // The weaker levels that still hold are about clients.

@@ -159,7 +159,7 @@ int shrink_command(const Settings& given, Console& console, const std::function<
   if (!judged) return fail(in_file(source.value().history, judged.error()), console);
   if (const auto ambiguous = refuse_ambiguous_pairs(read, judged.value().verdict, settings, limits); !ambiguous)
     return fail(in_file(source.value().history, ambiguous.error()), console);
-  if (const auto doubtful = refuse_doubtful_pass(read, judged.value().verdict, settings, limits); !doubtful)
+  if (const auto doubtful = refuse_doubtful_pass(loaded.value(), judged.value().verdict, settings, limits); !doubtful)
     return fail(in_file(source.value().history, doubtful.error()), console);
   if (const auto guessed = refuse_guesses(loaded.value(), judged.value().verdict, settings, limits); !guessed)
     return fail(in_file(source.value().history, guessed.error()), console);

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <set>
 
@@ -21,6 +22,15 @@ namespace faultline::cli {
 
 namespace {
 
+// Whether an error is about the cluster or the way to it, and so says nothing about the data.
+bool is_about_service(const Value& error) {
+  constexpr std::array parts{"leader", "quorum",   "connect", "network", "unreachable", "refused", "busy",
+                             "retry",  "internal", "500",     "502",     "503",         "504"};
+  const std::string text = mapped::squeezed(mapped::word_of(error));
+  return proves_nothing(error) || mapped::usual_outcome(error) ||
+         std::ranges::any_of(parts, [&text](const char* part) { return text.find(part) != std::string::npos; });
+}
+
 class Rereading {
  public:
   Rereading(const ReadResult& read, const Verdict& verdict, const Settings& settings, const Limits& limits)
@@ -30,11 +40,12 @@ class Rereading {
         settings_(settings),
         options_(recheck_options(settings, read.format, limits)) {}
 
-  [[nodiscard]] Result<void> refuse_pass() const {
+  [[nodiscard]] Result<void> refuse_pass(const mapped::Layout& layout) const {
     if (const Remark* unchecked = remark("unchecked-operations"))
       return Error::bad_input(unchecked->text, "otherwise record them as [key value], like the other operations");
     if (auto passed = check_missing_keys(); !passed) return passed;
     if (auto passed = check_false_reads(); !passed) return passed;
+    if (auto passed = check_unknown_errors(layout); !passed) return passed;
     if (auto passed = check_found_blanks(); !passed) return passed;
     if (auto passed = check_previous_values(); !passed) return passed;
     if (!options_.consistency.empty() && options_.consistency != consistency_levels[0]) return {};
@@ -114,6 +125,49 @@ class Rereading {
       return {};
     return Error::bad_input(reads->text + ", and then there is a violation",
                             "pass that option, or the same with fail= instead of absent= if these reads got no answer");
+  }
+
+  // An error that only reads have may be the file's word for "nothing there", if it has no other. Likewise, if no change
+  // has succeeded, an error that only changes have may be its word for success.
+  [[nodiscard]] Result<void> check_unknown_errors(const mapped::Layout& layout) const {
+    struct Uses {
+      std::size_t reads = 0, changes = 0;
+      std::uint32_t first_line = 0;
+    };
+    std::map<Value, Uses> errors;
+    bool shows_absence = layout.mapping.tells(mapped::Role::absent), shows_success = false;
+    for (OperationIndex o = 0; layout.is_mapped && o < history_.operation_count(); ++o) {
+      const bool reads = mapped::may_find_nothing(f_of(o));
+      if (history_.outcome(o) == Outcome::ok) {
+        shows_absence |= reads && mapped::is_blank(history_.value(history_.completed(o)));
+        shows_success |= !reads;
+      } else if (const Value& error = history_.operation_extra(o, "error"); !mapped::is_blank(error)) {
+        Uses& uses = errors.try_emplace(error, Uses{.first_line = history_.line(history_.invoked(o))}).first->second;
+        ++(reads ? uses.reads : uses.changes);
+      }
+    }
+    std::erase_if(errors, [&](const auto& error) {
+      const auto decides = [&](const mapped::Entry& entry) {
+        return entry.is_given && is_outcome(entry.role) && mapped::matches(entry.word, error.first);
+      };
+      const bool is_open = error.second.reads > 0 ? error.second.changes == 0 && !shows_absence : !shows_success;
+      return !is_open || is_about_service(error.first) || std::ranges::any_of(layout.mapping.entries, decides);
+    });
+    const auto is_in_doubt = [&](OperationIndex o) {
+      const bool may_have_succeeded = history_.outcome(o) == Outcome::info ||
+                                      (history_.outcome(o) == Outcome::fail && mapped::may_find_nothing(f_of(o)));
+      return may_have_succeeded && errors.contains(history_.operation_extra(o, "error"));
+    };
+    if (errors.empty() || !is_refuted_if_absent(is_in_doubt)) return {};
+    const auto& [error, uses] =
+        *std::ranges::max_element(errors, {}, [](const auto& one) { return one.second.reads + one.second.changes; });
+    const std::string word = mapped::quoted_word(clip(mapped::word_of(error), 200));
+    return Error::at_line(uses.first_line,
+                          fmt::format("there is a violation if errors such as {} mean {}", clip(error.to_string(), 60),
+                                      uses.reads > 0 ? "that nothing was there" : "success"),
+                          fmt::format("if so, pass {}; if not, pass {}",
+                                      fields_with(settings_, (uses.reads > 0 ? "absent=" : "ok=") + word),
+                                      fields_with(settings_, "info=" + word)));
   }
 
   // The models take such a read for one of a missing key.
@@ -279,10 +333,10 @@ class Rereading {
 
 }  // namespace
 
-Result<void> refuse_doubtful_pass(const ReadResult& read, const Verdict& verdict, const Settings& settings,
+Result<void> refuse_doubtful_pass(const Loaded& loaded, const Verdict& verdict, const Settings& settings,
                                   const Limits& limits) {
   if (verdict.kind != VerdictKind::valid) return {};
-  return Rereading(read, verdict, settings, limits).refuse_pass();
+  return Rereading(loaded.read, verdict, settings, limits).refuse_pass(loaded.layout);
 }
 
 void add_mapping_hint(const ReadResult& read, const Settings& settings, const Limits& limits, std::string hint,

@@ -8,7 +8,7 @@ namespace faultline::cli {
 
 // Bad input if the verdict is valid, but an acknowledged operation was left out, or an answer that was left out would
 // refute it. The remedy names the entry of --fields that decides.
-Result<void> refuse_doubtful_pass(const ReadResult& read, const Verdict& verdict, const Settings& settings,
+Result<void> refuse_doubtful_pass(const Loaded& loaded, const Verdict& verdict, const Settings& settings,
                                   const Limits& limits);
 
 // Adds a sentence to an invalid verdict if the history passes with one more entry in --fields: `hint`, or if

@@ -26,6 +26,8 @@ bool is_code(const Value& word) {
   return is_between(word, -1, 1) || is_between(word, 200, 204) || is_between(word, 400, 599);
 }
 
+bool is_no_error(const Value& word) { return mapped::is_blank(word) || word == Value(0) || is_between(word, 200, 204); }
+
 // What a text says by itself. True and false say nothing, because the flag may be "applied" as well as "rejected".
 std::optional<mapped::Role> plain_meaning(const Value& word) {
   if (!mapped::is_word(word) || mapped::is_listed(" true false yes no 1 ", mapped::squeezed(word.as_text())))
@@ -237,17 +239,17 @@ class OutcomeSurvey {
     }
   }
 
-  // A status such as false does not say that the operation had no effect. A text that only failures have may tell.
+  // A status such as false does not say that the operation had no effect. A text or code that only failures have may tell.
   void weigh_failure(OperationIndex o) {
     const Value& assumed = history_.extra(history_.completed(o)).get(mapped::assumed_outcome);
     const bool is_assumed = history_.outcome(o) == Outcome::fail && assumed.is_map();
     for (const auto& [path, column] : unread_.columns()) {
       const Value word = column.at(o);
-      if (!mapped::is_word(word) || mapped::is_blank(word) || !assumed.get(path).is_null()) continue;
+      if (!(mapped::is_word(word) || word.is_integer()) || is_no_error(word) || !assumed.get(path).is_null()) continue;
       const auto [is_reason, is_new] = reasons_.try_emplace(path);
       if (is_new) {
         is_reason->second = std::ranges::all_of(column.cells, [&](const FieldCell& cell) {
-          return history_.outcome(cell.operation) != Outcome::ok || mapped::is_blank(cell.value);
+          return history_.outcome(cell.operation) != Outcome::ok || is_no_error(cell.value);
         });
       }
       const bool may_be_absent = mapped::is_read(function_of(history_, o)) && !mapped::missing_key_text(word).empty();

@@ -20,6 +20,40 @@ class Guesses(AsAUser):
     def events(self, *rows):
         self.write('h.jsonl', ''.join(json.dumps(dict(zip(('type', 'process', 'f', 'value'), row))) + '\n' for row in rows))
 
+    def test_an_error_that_only_reads_have_may_mean_that_nothing_was_there(self):
+        for change, read in (('put', 'get'), ('enqueue', 'dequeue')):
+            self.records(PUT | {'op': change}, {'op': read, 'error': 'E17'}, GET | {'op': read})
+            self.expect('faultline check h.jsonl', 64, 'h.jsonl:2.*absent=E17.*info=E17')
+            self.sh('faultline check h.jsonl --fields absent=E17', 1)
+            self.sh('faultline check h.jsonl --fields info=E17')
+        self.records(PUT, {'op': 'get', 'error': 'E17'}, PUT | {'error': 'E17'}, GET)
+        self.sh('faultline check h.jsonl')
+
+    def test_an_error_that_every_change_has_may_mean_success(self):
+        self.records(PUT | {'error': 'STORED'}, PUT | {'value': 'q', 'error': 'STORED'}, GET)
+        self.expect('faultline check h.jsonl', 64, 'ok=STORED')
+        self.sh('faultline check h.jsonl --fields ok=STORED', 1)
+
+    def test_the_codes_of_failures_are_proposed_one_by_one(self):
+        good = {'success': True, 'code': 200}
+        self.records({'op': 'get', 'success': False, 'code': 404}, PUT | {'success': False, 'code': 504}, GET | good, PUT | good)
+        self.expect('faultline check h.jsonl', 64, 'get.OUTCOME.code=404.*put.OUTCOME.code=504')
+
+    def test_a_violation_within_the_rounding_of_a_call_and_its_duration_accuses_nobody(self):
+        for read, code in (('2,13,1', 64), ('2,14,1', 1), ('2,13.001,1.001', 1), ('1,13,1', 1), ('2,12,1', 0)):
+            self.write('h.csv', f'client,start_ms,latency_ms,op,value\n1,1,1,put,a\n1,11,1,put,b\n{read},get,a\n')
+            self.sh('faultline check h.csv', code)
+
+    def test_cells_that_differ_are_not_read_as_one_number(self):
+        for second, read, code in (('1.10', '1.1', 64), ('1.2', '1.20', 0), ('"1.10"', '1.1', 1)):
+            self.write('h.csv', f'client,start,end,op,value\n1,1,2,put,1.1\n1,3,4,put,{second}\n1,5,6,get,{read}\n')
+            self.sh('faultline check h.csv', code)
+
+    def test_a_run_that_is_checked_without_its_program_says_so(self):
+        self.records(PUT, GET)
+        self.write('run.toml', 'workload = "register"\nmodel-program = "false"\n')
+        self.expect('faultline check h.jsonl', 0, 'not checked: .*--model-program')
+
     def test_an_unread_flag_is_decided_by_either_printed_entry(self):
         self.records(PUT, cas('p', 'q', won=False), GET | {'result': 'q'})
         self.expect('faultline check h.jsonl', 64, r'h.jsonl:2.*cas.OUTCOME.won=false.*ignore=won')
