@@ -146,8 +146,9 @@ SuiteCases cases_from_value(const Value& value) {
   for (const Value& stored : items_in(value)) {
     SuiteCase one = case_from(stored);
     const auto test = suite::find_test(one.test);
-    if (!test || std::ranges::count(test.value()->variants, one.variant) == 0) continue;
-    one.needs = suite::needs_of(*test.value(), one.variant).value();
+    if (!test) continue;
+    if (std::ranges::count(test.value()->variants, one.variant) > 0)
+      one.needs = suite::needs_of(*test.value(), one.variant).value();
     cases.push_back(std::move(one));
   }
   return cases;
