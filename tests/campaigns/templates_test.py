@@ -124,7 +124,7 @@ def pull_requests(bench):
     workflow['env'].update(SYSTEM=str(kv), CAMPAIGN=f'{kv}/nightly.toml')
     pipeline = {**yaml_documents(bench.template('gitlab-ci.yml'))[0], 'variables': workflow['env']}
     for mistake, is_main, expected in [('none', True, 0), ('local-reads', False, 1), ('local-reads', False, 1), ('none', False, 0)]:
-        options = f'--test current-reads:cut-follower --workload register --set mistake={mistake}'
+        options = f'--test current-reads:cut-follower --set mistake={mistake}'
         workflow['jobs']['suite']['steps'][-1]['with']['options'] = options
         code, summary = runner.play(workflow, workflow['jobs']['suite'], {}, 'refs/heads/main' if is_main else 'refs/pull/1/merge')
         assert code == expected and ('**New:** 1 test fails' in summary) == (expected == 1), (code, summary)

@@ -72,6 +72,10 @@ TEST(Recovery, ASystemOfOneObjectOwesOnlyWhatItsProbesAskFor) {
     RecoveryPlan recovery = recovery_of(name, {all_nodes, all_nodes});
     recovery.workload.only_key = "k";
     EXPECT_TRUE(system_events(run({.recovery = recovery}, world, {.concurrency = 3}).history).empty()) << name;
+    if (name == std::string_view("g-set")) {  // Its workload ends with an addition, which is no probe.
+      ASSERT_EQ(world.dispatched.at(0).f, "add");
+      world.dispatched.erase(world.dispatched.begin());
+    }
     EXPECT_EQ(world.dispatched.size(), 3U);
     for (const Event& probe : world.dispatched) EXPECT_EQ(probe.f, f);
   }

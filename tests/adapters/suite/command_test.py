@@ -46,14 +46,14 @@ class Suite(AsAUser):
         self.expect('faultline suite --baseline ci', 64, 'run the suite on the main branch')
 
     def test_a_budget_says_what_it_left_out_and_the_result_names_the_commit(self) -> None:
-        shutil.copytree(ROOT / 'tests/adapters/systems/journal', self.folder / 'store')
+        shutil.copytree(ROOT / 'tests/adapters/systems/pyraft', self.folder / 'store')
         commit = self.sh('git init -q; git add store; git -c user.name=u -c user.email=u@localhost commit -qm Begin; git rev-parse HEAD')
-        self.expect('faultline suite --system store --budget 1us --out out', 2, 'The budget left out .* all of .*old-leader')
+        self.expect('faultline suite --system store/http.toml --budget 1us --out out', 2, 'The budget left out .* all of .*old-leader')
         self.assertEqual(json.loads(self.read('out/suite.json'))['commit'], commit[:12])
 
     def test_slow_merged_shards_show_a_regression_with_a_known_cause(self) -> None:
         self.write('night.toml', 'hunt.target = "raft"\n[[known]]\ntarget = "raft"\nclass = "stale-read"\nuntil = 2999-01-01\nwhy = "w"\n')
-        suite = 'faultline suite --target raft --workload register --test current-reads:cut-follower --known night.toml'
+        suite = 'faultline suite --target raft --workload register --test current-reads:cut-leader --known night.toml'
         self.sh(f'{suite} --reads index --out main')
         for shard in (1, 2):
             self.sh(f'{suite} --reads local --baseline main --shard {shard}/2 --out {shard}', 1)
