@@ -15,6 +15,7 @@ SuiteCases::iterator find_case(SuiteCases& cases, const SuiteCase& wanted) {
 // What is not stored comes from the plan.
 SuiteCase resumed_case(const SuiteCase& planned, SuiteCase stored) {
   if (!planned.lack.empty()) stored.lack = planned.lack;
+  stored.needs = planned.needs;
   stored.compaction = planned.compaction;
   stored.watches_files = planned.watches_files;
   stored.client_timeout = planned.client_timeout;
