@@ -12,6 +12,7 @@
 #include <set>
 
 #include "keys.hpp"
+#include "nemesis/suite/catalogue.hpp"
 #include "run_options.hpp"
 
 namespace faultline::campaign {
@@ -80,7 +81,6 @@ class Reader {
     if (!etcd_list_) return;
     constexpr std::string_view shipped =
 #include "etcd_known.inc"
-#include "nemesis/suite/catalogue.hpp"
         ;
     std::set<std::string> used{file_.hunted.text};
     for (const Block& block : file_.blocks) {
