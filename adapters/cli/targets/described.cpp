@@ -2,6 +2,7 @@
 
 #include <faultline/live/local_cluster.hpp>
 #include <faultline/nemesis.hpp>
+#include <faultline/text.hpp>
 
 #include <fmt/ranges.h>
 
