@@ -79,7 +79,8 @@ class Described(AsAUser):
 
     def test_what_it_cannot_have_is_refused_with_the_line_that_adds_it(self):
         self.sh('faultline init kv')
-        for options, message in [('--nemesis wipe', r'add \[membership\]'), ('--nemesis upgrade', r'add \[node\] upgrade'),
+        for options, message in [('--nemesis wipe', r'add \[membership\]'),
+                                 ('--nemesis upgrade', r'add --upgrade-to PROGRAM, or \[node\] upgrade'),
                                  ('--workload set', r'supports read, add, and `set = \{\}`'), ('--target etcd', 'only to built-in targets')]:
             self.expect(f'faultline run --system kv {options}', 64, message)
         self.assertFalse((self.folder / 'runs').exists())
