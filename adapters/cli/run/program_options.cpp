@@ -91,7 +91,8 @@ Result<void> settle_model_program(Settings& settings) {
   const auto abilities = model::abilities(model::located(command, model_directory(settings)));
   const bool names_built_in = settings.given("workload") && !is_named;
   if (!abilities) {
-    // A bundle has the files of its description's program only if the run used it, and then it gives the option.
+    // A bundle lacks what its description's program imports, and one of version 0.4 may lack the program too.
+    // If the run had used the program, the option would be given.
     std::error_code ignored;
     const bool is_bundle =
         std::filesystem::exists(std::filesystem::path(model_directory(settings)) / "../finding.toml", ignored);

@@ -51,6 +51,26 @@ class Suite(AsAUser):
         self.expect('faultline suite --system store/http.toml --budget 1us --out out', 2, 'The budget left out .* all of .*old-leader')
         self.assertEqual(json.loads(self.read('out/suite.json'))['commit'], commit[:12])
 
+    def test_it_replaces_its_own_pages_and_not_the_users(self) -> None:
+        suite = 'faultline suite --target raft --budget 1us --out out'
+        for name in ('out/index.html', 'out/summary.md'):
+            self.write(name, 'mine')
+            self.expect(suite, 64, f'{name}: this file is not from a suite')
+            self.assertEqual(self.read(name), 'mine')
+            (self.folder / name).unlink()
+        self.sh(suite, 2)
+        self.sh(suite, 2)
+
+    def test_only_the_merge_of_all_shards_is_a_baseline(self) -> None:
+        suite = 'faultline suite --target raft --budget 1us'
+        for shard in (1, 2):
+            self.sh(f'{suite} --shard {shard}/2 --out {shard}', 2)
+        self.sh('faultline merge 1 --out half', 2)
+        self.sh('faultline merge 1 2 --out whole', 2)
+        self.expect(f'{suite} --baseline 1', 64, 'is only one shard')
+        self.expect(f'{suite} --baseline half', 64, 'lacks some shards')
+        self.sh(f'{suite} --baseline whole --list')
+
     def test_slow_merged_shards_show_a_regression_with_a_known_cause(self) -> None:
         self.write('night.toml', 'hunt.target = "raft"\n[[known]]\ntarget = "raft"\nclass = "stale-read"\nuntil = 2999-01-01\nwhy = "w"\n')
         suite = 'faultline suite --target raft --workload register --test current-reads:cut-leader --known night.toml'

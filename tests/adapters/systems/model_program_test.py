@@ -104,6 +104,18 @@ class ModelProgram(AsAUser):
         self.edit('fixed/system.toml', ', "--forgetful"', '')
         self.sh('faultline replay moved --system fixed/system.toml --tries 1')
 
+    def test_slow_a_bundle_of_a_built_in_workload_replays_without_the_program_that_it_did_not_use(self):
+        self.sh('faultline init kv --model python')
+        self.write('kv/main.py', 'import runpy\nrunpy.run_module("model", run_name="__main__")\n')
+        self.write('kv/system.toml', 'model = ["python3", "main.py"]\n' + self.read('kv/system.toml'))
+        self.edit('kv/system.toml', '"server.py"', '"server.py", "--cache"')
+        run = 'faultline run --system kv --workload register --concurrency 3 --keys 1 --nemesis none --rate 100/s --time-limit 2s'
+        self.sh(run, 1)
+        self.sh('faultline bundle runs/latest --out finding; rm kv/model.py')
+        self.assertFalse((self.folder / 'finding/system/model.py').exists())
+        self.expect('faultline replay finding --tries 3', 1, 'recurred')
+        self.expect(run, 3, 'No module named model')
+
     def test_slow_a_hunt_finds_forgotten_claims(self):
         self.job_queue()
         self.plant_bug()
