@@ -123,11 +123,13 @@ Generator main_generator(const RunConfig& config, const RunPlan& plan) {
 
 Result<Workload> plan_workload(const RunConfig& config, std::size_t nodes) {
   const bool is_keyed = config.workload.only_key.empty();
+  // Each node keeps a worker that writes, because only the leader may serve.
+  const std::size_t spare_workers = config.concurrency - std::min(config.concurrency, nodes);
   const WorkloadOptions options{.seed = config.seed,
                                 .keys = is_keyed ? config.keys : 1,
                                 .rate = config.rate,
                                 .ops_per_key = is_keyed ? std::nullopt : std::optional<std::uint64_t>(0),
-                                .readers = config.concurrency / 3,
+                                .readers = std::min(config.concurrency / 3, spare_workers),
                                 .ttl = config.ttl,
                                 .nodes = nodes,
                                 .mvcc = config.mvcc,

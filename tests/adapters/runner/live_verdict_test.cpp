@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
+
 #include "adapters/runner/episodes/playing.hpp"
 #include "adapters/runner/record/run_properties.hpp"
 #include "adapters/runner/run_plan.hpp"
@@ -200,6 +202,23 @@ TEST(Durability, HoldsOnlyIfEveryKeyWasReadBackAndAHuntCountsOnlySuchRuns) {
     add_property(sum, run);
   EXPECT_EQ(sum.front().count, 2U);
   EXPECT_EQ(sum.front().attempts, 2U);
+}
+
+TEST(RunPlan, EachNodeGetsWritesHoweverFewTheWorkers) {
+  for (const Worker workers : {3, 4, 5, 10}) {
+    RunConfig config;
+    config.workload = find_workload("register").value();
+    config.concurrency = static_cast<std::size_t>(workers);
+    FakeCluster cluster(FakeStore{});
+    Plan plan;
+    plan.main = on_clients(plan_workload(config, 3).value().clients);
+    const History history = run(plan, cluster, {.concurrency = workers, .time_limit = 1s}).history;
+    std::set<Process> written_nodes;
+    for (EventIndex i = 0; i < history.size(); ++i) {
+      if (const Event event = history.event(i); event.f == "write") written_nodes.insert(event.process % workers % 3);
+    }
+    EXPECT_EQ(written_nodes.size(), 3U) << workers;
+  }
 }
 
 }  // namespace
