@@ -129,6 +129,7 @@ void HuntEngine::add_run(const PlannedRun& planned, EndedRun ended) {
       planner_.walks().learn(*planned.tests, run);
     } else {
       record.regression = learn_suite_run(planner_.suite(), *planned.tests, run, tally_);
+      planner_.learn_roles(run);
     }
   }
   if (adopt_findings(record, directory, landmarks) || is_worth_keeping(record)) {

@@ -154,6 +154,8 @@ void HuntPlanner::sample_run(PlannedRun& run, Duration left, Rng& rng) {
 
 // Null for a run of episodes or patterns. A Raft needs only a few, for other workloads and for faults such as clocks.
 const char* HuntPlanner::scripted_stage(std::uint64_t number, Duration left) const {
+  if (roles_ == Roles::being_tried || roles_ == Roles::hidden) return nullptr;
+  if (roles_ == Roles::untried && suite_.has_next()) return suite_stage;
   if (!walks_.has_next() || offer_.most_episodes) return number % 2 == 0 && suite_.has_next() ? suite_stage : nullptr;
   const Options& given = matrix_.targets[matrix_.hunt->target].options;
   const bool needs_others =
@@ -167,6 +169,7 @@ const char* HuntPlanner::scripted_stage(std::uint64_t number, Duration left) con
 }
 
 void HuntPlanner::plan_tests(PlannedRun& run, Duration left) {
+  if (roles_ == Roles::untried && run.stage == suite_stage) roles_ = Roles::being_tried;
   const SuiteBatch& batch =
       run.tests.emplace(run.stage == walks_stage ? walks_.next(run.spec.seed) : suite_.next(1, run.spec.seed));
   run.lasts = std::min(batch.time_limit, std::max<Duration>(left - overhead(left), seconds(1)));
@@ -261,6 +264,18 @@ PlannedRun HuntPlanner::next(Duration left) {
   limit_run(run, left);
   run.spec.id = fmt::format("{:05}-{}-{}", number, run.spec.options.at("workload"), run.spec.seed);
   return run;
+}
+
+void HuntPlanner::learn_roles(const SuiteRun& run) {
+  if (roles_ != Roles::being_tried) return;
+  if (run.episodes.empty() || !run.messages) {
+    roles_ = Roles::untried;
+  } else if (run.messages->messages > 0) {
+    roles_ = Roles::visible;
+  } else {
+    roles_ = Roles::hidden;
+    suite_.set_common_lack(std::string(suite::lack_of_roles));
+  }
 }
 
 void HuntPlanner::learn(const PlannedRun& run, const Record& record, const Value& landmarks) {

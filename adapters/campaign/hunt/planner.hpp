@@ -52,6 +52,8 @@ class HuntPlanner {
   PlannedRun next(Duration left);
   // `landmarks`: the run's landmarks.json, or null.
   void learn(const PlannedRun& run, const Record& record, const Value& landmarks);
+  // Without a probe for roles, one run of tests has to show that the messages are a Raft's. Until then no other begins.
+  void learn_roles(const SuiteRun& run);
 
   // The time that a run needs beside its faults. Until one has ended, the least that it can be.
   [[nodiscard]] Duration overhead(Duration left) const;
@@ -64,6 +66,8 @@ class HuntPlanner {
   static Options sampled_options(const Matrix& matrix, const std::string& workload);
 
  private:
+  enum class Roles : std::uint8_t { untried, being_tried, visible, hidden };
+
   [[nodiscard]] std::string sample_workload(Rng& rng) const;
   [[nodiscard]] Duration election_time() const;
   [[nodiscard]] Options usual_options() const;
@@ -82,6 +86,7 @@ class HuntPlanner {
   const HuntOffer offer_;
   SuitePlanner suite_;
   WalkPlanner walks_{offer_.to_walks, state_.walks};
+  Roles roles_ = offer_.to_walks.hides_roles ? Roles::untried : Roles::visible;
   std::deque<std::pair<std::string, Options>> first_runs_;  // by stage; those that are not begun
   std::uint64_t episodes_in_flight_ = 0;                    // at most
   StartSettings start_settings_{offer_.sampled_values};

@@ -18,6 +18,7 @@ struct SuiteOffer {
   std::string commit_index_lack = {}, snapshot_lack = {}, compaction_lack = {}, learner_lack = {};
   std::string reads_lack = {}, follower_reads_lack = {}, large_values_lack = {}, rollback_lack = {};
   bool has_next_version = true;
+  bool hides_roles = false;      // Only its messages can show them.
   bool hides_snapshots = false;  // Only its files show them.
   Duration client_timeout = {};  // zero if the user has set it
   std::string compaction = {};   // the action that takes a snapshot

@@ -331,11 +331,15 @@ void SuitePlanner::learn_whether_testable(const SuiteRun& run) {
   if (is_testable_ || run.episodes.empty()) return;
   is_testable_ = std::ranges::any_of(run.episodes, [](const auto& episode) { return !episode.test_steps.empty(); }) ||
                  std::ranges::any_of(cases_, [](const SuiteCase& one) { return one.passes > 0; });
-  const std::string lack = is_testable_ ? "" : why_skipped(run.episodes.back());
+  set_common_lack(is_testable_ ? "" : why_skipped(run.episodes.back()));
+}
+
+void SuitePlanner::set_common_lack(const std::string& lack) {
   for (SuiteCase& one : cases_) {
     if (one.lack == common_lack_) one.lack = lack;
   }
   common_lack_ = lack;
+  review();
 }
 
 // A system that does not survive a restart would show that after every test. A power loss gives way to a kill.

@@ -60,6 +60,8 @@ class SuitePlanner {
   // Not empty if this run confirms a regression. Its record then gets that, and is identified anew before learn().
   [[nodiscard]] Regression regression_in(const SuiteBatch& batch, const SuiteRun& run) const;
   void learn(const SuiteBatch& batch, const SuiteRun& whole_run);
+  // Says why no test can begin; empty if they can.
+  void set_common_lack(const std::string& lack);
 
   // The number of cases that need another run, or are in one.
   [[nodiscard]] std::size_t cases_left() const;

@@ -12,14 +12,16 @@
 namespace faultline::cli {
 namespace {
 
+bool hides_roles(const runner::SystemConfig& system) {
+  return system.description && !(system.description->node.shows_role() && system.description->node.shows_term());
+}
+
 std::string lack_of_system(const runner::RunConfig& config) {
   const runner::SystemConfig& system = config.system;
   const bool has_leader =
       system.description ? !system.description->node.is_leaderless : !system.row->facts.is_one_server;
   if (!has_leader) return "the system elects no leader";
-  const auto& described = system.description;
-  if (described && !described->messages.is_read && !(described->node.shows_role() && described->node.shows_term()))
-    return std::string(suite::lack_of_roles);
+  if (hides_roles(system) && !system.description->messages.is_read) return std::string(suite::lack_of_roles);
   if (system.remote || system.containers) return "the suite needs nodes that [node] start runs on this machine";
   return config.is_deterministic ? "the suite does not run with --deterministic" : "";
 }
@@ -113,6 +115,7 @@ campaign::SuiteOffer offer_to_suite(const campaign::Options& given, const runner
   if (offer.compaction.empty()) offer.compaction_lack = "the system has no action named snapshot";
   if (system.maelstrom) offer.snapshot_lack = offer.compaction_lack = "the snapshots of these nodes cannot be seen";
   if (!runner::episode_options(config, {}).adds_without_vote) offer.learner_lack = "[membership] has no `promote`";
+  offer.hides_roles = hides_roles(system);
   offer.hides_snapshots = described && described->node.status.value_or(systems::StatusDescription()).snapshot.empty();
   if (system.description && system.description->client.reads_at_leader)
     offer.follower_reads_lack = "the description sends all reads to the leader";

@@ -72,6 +72,31 @@ TEST(HuntPlanner, EveryOtherRunPlaysTheSuiteUntilItIsThrough) {
   EXPECT_EQ(sizes, "-4-5----");
 }
 
+TEST(HuntPlanner, WithoutAProbeOneRunDecidesWhetherTestsAndWalksFollow) {
+  const Matrix matrix = hunt_of("5m");
+  const FindingTally tally(matrix, "2026-01-01", ".");
+  for (const bool is_raft : {false, true}) {
+    HuntState state;
+    HuntPlanner planner(matrix, state, tally,
+                        {.workloads = {"register"},
+                         .suite = {{.test = "figure-8", .variant = "plain"}},
+                         .suite_options = {{"workload", "register"}},
+                         .to_walks = {.hides_roles = true}});
+    const auto scripted_runs = [&] {
+      int count = 0;
+      for (int n = 0; n < 8; ++n) count += planner.next(4min).tests ? 1 : 0;
+      return count;
+    };
+    EXPECT_EQ(scripted_runs(), 1);
+    SuiteRun run;
+    run.episodes.emplace_back();
+    run.messages.emplace().messages = is_raft ? 100 : 0;
+    planner.learn_roles(run);
+    EXPECT_EQ(scripted_runs() > 0, is_raft);
+    EXPECT_EQ(state.suite.front().lack.empty(), is_raft);
+  }
+}
+
 std::vector<PlannedRun> runs_of_raft(const SuiteOffer& system, std::size_t count, const char* test = "figure-8") {
   const Matrix matrix = hunt_of("5m");
   const FindingTally tally(matrix, "2026-01-01", ".");
