@@ -32,6 +32,8 @@ class Examination {
   void by_itself() {
     const auto swept = node_.link.connect();
     if (swept) report.healed = lines_of(entry_.name, swept.value());
+    // Nothing renews the keeper's lease during an upload, so that comes first.
+    const Result<void> daemon = swept ? find_daemon() : Result<void>();
     if (!need("ssh", "node " + entry_.ssh.to_string(), swept ? node_.start_keeper() : swept.error())) return;
     const auto lacking = [&](const char* field) { return node_.hello.value(field, ""); };
     wish("filter", "--nemesis partition, directed", lacking("filter_error"));
@@ -43,7 +45,7 @@ class Examination {
     if (!node_.hello.value("performs", true))
       report.abilities.back().remedy = "the order of calls is exact only from Linux 5.19 on";
     wish("pressure", "--nemesis pressure", lacking("pressure_error"));
-    need("daemon", "--target " + options_.target, find_daemon());
+    need("daemon", "--target " + options_.target, daemon);
     need("room", "free ports, and a place for data",
          node_.link.ask({{"do", "survey"}, {"service", service_of(options_, node_)}}));
     const auto listens = node_.link.ask(
