@@ -5,6 +5,8 @@
 #include <faultline/load.hpp>
 #include <faultline/short_run.hpp>
 
+#include <fmt/format.h>
+
 #include "refusals.hpp"
 #include "sampling.hpp"
 #include "targets.hpp"
