@@ -98,15 +98,23 @@ class Broadcast(Set):
 
 
 class LazySet(Set):
-    """It asks its peers for their elements only once it has answered a read."""
+    """It asks its peers for their elements only once it has answered a read. A late pull brings nothing newer than that read."""
+
+    def on_init(self, body: Body) -> Body:
+        self.added_at: dict[int, float] = {}
+        return super().on_init(body)
+
+    def on_add(self, body: Body) -> Body:
+        self.added_at[body['element']] = time.monotonic()
+        return super().on_add(body)
 
     def on_read(self, body: Body) -> Body:
         for peer in self.peers:
-            self.call(peer, {'type': 'pull'}, self.on_gossip)
+            self.call(peer, {'type': 'pull', 'at': time.monotonic()}, self.on_gossip)
         return super().on_read(body)
 
     def on_pull(self, body: Body) -> Body:
-        return {'elements': list(self.elements)}
+        return {'elements': [element for element, at in self.added_at.items() if at < body['at']]}
 
     def tick(self) -> None:
         pass
