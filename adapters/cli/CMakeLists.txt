@@ -1,8 +1,8 @@
 # What judging a file needs. Of the targets it knows the facts alone.
-faultline_room(cli_check EXPORTED LIGHT SANITIZED SOURCES_FROM . options check check/reading
+faultline_room(cli_check EXPORTED LIGHT SANITIZED SOURCES_FROM . options options/parsing check check/reading
                DEPENDS history checker workloads nemesis reports runner_results
                PRIVATE fmt::fmt tomlplusplus::tomlplusplus
-                       $<BUILD_INTERFACE:nlohmann_json::nlohmann_json> $<BUILD_INTERFACE:CLI11::CLI11> $<BUILD_INTERFACE:Boost::headers>)
+                       $<BUILD_INTERFACE:nlohmann_json::nlohmann_json> $<BUILD_INTERFACE:Boost::headers>)
 target_include_directories(faultline_cli_check PRIVATE ../live ${CMAKE_CURRENT_BINARY_DIR}/generated)
 
 # The names of the catalogue's systems are choices of --target.

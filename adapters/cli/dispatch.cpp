@@ -2,15 +2,16 @@
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <boost/system/system_error.hpp>
 
+#include <algorithm>
 #include <cstdio>
 #include <exception>
 
 #include "adapters/platform/spelling.hpp"
 #include "commands.hpp"
+#include "options/parsing/suggestions.hpp"
 #include "options/units.hpp"
 #include "quick_build.hpp"
 
@@ -28,11 +29,19 @@ int print(const std::string& text) {
 }
 
 int unknown_verb(const std::string& word) {
-  std::vector<std::string_view> names;
-  for (const VerbSpec& verb : verbs()) names.push_back(verb.name);
-  const std::string_view near = nearest(word, names);
-  return usage(fmt::format("faultline: error: unknown subcommand '{}'{}\n  subcommands: {}", escape_controls(word),
-                           near.empty() ? "" : fmt::format("; did you mean '{}'?", near), fmt::join(names, ", ")));
+  const std::string advice = advice_for_subcommand(word);
+  return usage(fmt::format("faultline: error: unknown subcommand '{}'; {}", escape_controls(word),
+                           advice.empty() ? "`faultline --help` lists them" : advice));
+}
+
+// `faultline help run --all` is `faultline run --help-all`.
+int print_help(const std::vector<std::string>& words) {
+  const auto name = std::ranges::find_if(words, [](const std::string& word) { return !word.starts_with('-'); });
+  if (name == words.end()) return print(help_text());
+  const VerbSpec* verb = find_verb(*name);
+  if (verb == nullptr) return unknown_verb(*name);
+  const bool wants_all = std::ranges::count(words, "--all") + std::ranges::count(words, "--help-all") > 0;
+  return print(wants_all ? full_help_text(*verb) : help_text(*verb));
 }
 
 int call(const VerbSpec& verb, const std::vector<std::string>& words, const Commands& commands) {
@@ -43,6 +52,7 @@ int call(const VerbSpec& verb, const std::vector<std::string>& words, const Comm
     Console console(plain.value());
     return fail(settings.error(), console);
   }
+  if (settings.value().flag("help-all")) return print(full_help_text(verb));
   if (settings.value().flag("help")) return print(help_text(verb));
   install_signal_handlers();
   Console console(settings.value());
@@ -65,13 +75,10 @@ int dispatch(const std::vector<std::string>& words, const Commands& commands) {
     return usage_exit;
   }
   const std::string& word = words[0];
-  if (word == "help" && words.size() > 1 && !words[1].starts_with('-')) {
-    const VerbSpec* topic = find_verb(words[1]);
-    return topic ? print(help_text(*topic)) : unknown_verb(words[1]);
-  }
-  if (word == "--help" || word == "-h" || word == "help") return print(help_text());
+  if (word == "help") return print_help({words.begin() + 1, words.end()});
+  if (word == "--help" || word == "-h" || word == "--help-all") return print_help(words);
   if (word == "--man") return print(man_page());
-  if (word == "--version") {
+  if (word == "--version" || word == "version" || word == "-V") {
     const auto tool = tool_versions();
     return print(fmt::format("faultline {} ({}, {})\n", tool.at("version"), tool.at("commit"), tool.at("compiler")));
   }

@@ -29,7 +29,7 @@ NOT_OURS = ['apt-get install etcd-server', 'docker compose config', 'kill -9', '
 
 
 def subcommands():
-    return set(re.findall(r'^  (\w+) ', subprocess.check_output([FAULTLINE, '--help'], text=True).partition('Subcommands:')[2], re.M))
+    return set(re.findall(r'^  (\w+) ', subprocess.check_output([FAULTLINE, '--help'], text=True).partition('Examples:')[0], re.M))
 
 
 def lines_that_are_run():

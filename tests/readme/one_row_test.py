@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A workload is a line in the table, as the README says: adds one, builds the program with it, and runs it in both worlds.
+"""A workload and an option are each a line in a table: adds them, builds the program, and uses both wherever they belong.
 
 usage: one_row_test.py ROOT BUILD
 """
@@ -16,18 +16,23 @@ from patches import Hunk, Mutant  # noqa: E402
 
 TABLE = 'constexpr WorkloadRow workload_rows[] = {'
 ROW = '{{"guest-list", "set", "guests who sign in", Objects::sets}, use_sets},'
+SECTION = '      heading("The clients"),'
+OPTION = '{"guests", number, "N", "", "number of guests", "", usual, hunt_and_suite},'
 
 
 def main():
     root, build = (Path(name).resolve() for name in sys.argv[1:3])
     patch = Mutant(name='row', path=Path(__file__), kind='', section='', breaks='', detectors=[], real='', preset='', budget=0, options={},
-                   files={'workloads/workload.cpp': [Hunk(1, [TABLE], [TABLE, ROW])]})
+                   files={'workloads/workload.cpp': [Hunk(1, [TABLE], [TABLE, ROW])],
+                          'adapters/cli/options/option_tables.cpp': [Hunk(1, [SECTION], [SECTION, OPTION])]})
     program = Builder(root, build, jobs=1, quick=True).build('faultline', patch)
     with tempfile.TemporaryDirectory() as folder:
         environment = {**os.environ, 'FAULTLINE_STATE': f'{folder}/state', 'PATH': f'{build}/bin:{os.environ["PATH"]}'}
 
-        def said(*words):
-            return subprocess.run([program, *words], cwd=folder, env=environment, stdout=subprocess.PIPE, text=True, check=True).stdout
+        def said(*words, codes=(0,)):
+            ended = subprocess.run([program, *words], cwd=folder, env=environment, stdout=subprocess.PIPE, text=True)
+            assert ended.returncode in codes, (words, ended.returncode)
+            return ended.stdout
 
         for words in (['run', '--help'], ['sim', '--help'], ['--man'], ['--completion', 'bash'], ['--completion', 'fish']):
             assert 'guest-list' in said(*words), words
@@ -36,6 +41,13 @@ def main():
             verdict = json.loads(said('run', '--target', target, '--workload', 'guest-list', '--nemesis', 'none', '--time-limit', '2s',
                                       '--operation-timeout', '20s', '--json'))
             assert (verdict['verdict'], verdict['model'], verdict['workload']) == ('valid', 'set', 'guest-list'), verdict
+
+        for words in (['run', '--help'], ['hunt', '--help'], ['suite', '--help-all'], ['--man'], ['--completion', 'bash'], ['reference', 'options']):
+            assert '--guests' in said(*words), words
+        said('hunt', '--guests', '7', '--time-limit', '1s', '--budget', '1s', '--parallel', '1', '--out', 'hunt', codes=(0, 2))
+        assert '"guests":"7"' in Path(folder, 'hunt/results.jsonl').read_text()
+        said('suite', '--guests', '7', '--budget', '1us', '--shard', '1/1', '--out', 'suite', codes=(2,))
+        assert '--guests 7' in Path(folder, 'suite/shard.json').read_text()
 
 
 if __name__ == '__main__':

@@ -68,6 +68,7 @@ ROOMS = {
     # The matrix, the records and the triage of campaigns: pure, beside the table of options that the matrix is checked against.
     'adapters/campaign/ledger': (('history', 'nemesis', 'reports', 'adapters/cli/options/options.hpp', 'adapters/cli/options/units.hpp',
                                   'adapters/cli/options/catalogue.hpp', 'adapters/cli/options/shipped.hpp',
+                                  'adapters/cli/options/inheritance.hpp', 'adapters/cli/options/parsing/suggestions.hpp',
                                   'adapters/platform/spelling.hpp', 'adapters/platform/reference_row.hpp'), True),
     'adapters/triage/rules': (('history', 'nemesis'), True),
     'adapters/triage': (('history', 'nemesis', 'reports', 'adapters/triage/rules', 'adapters/platform', 'adapters/runner',

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "history/base/phrases.hpp"
+#include "ledger/run_options.hpp"
 #include "nemesis/fields.hpp"
 
 namespace faultline::campaign {
@@ -19,28 +20,29 @@ using std::chrono::seconds;
 
 std::string in_milliseconds(Duration time) { return fmt::format("{}ms", time / milliseconds(1)); }
 
-// The user's options come first. Those of the workload mvcc are for its runs alone.
-Options options_for(const Matrix& matrix, const std::string& workload, Options usual) {
-  Options options = matrix.targets[matrix.hunt->target].options;
+// The user's options come first.
+Options options_for(const Matrix& matrix, ChildRun child, const std::string& workload, Options usual) {
+  Options options = inherited_options(matrix.targets[matrix.hunt->target].options, child, workload);
   options["workload"] = workload;
   options["landmarks"] = "true";
   usual["check-time-limit"] = "30s";
   options.merge(usual);
-  if (workload != "mvcc")
-    std::erase_if(options,
-                  [](const auto& option) { return option.first == "avoid" || option.first.starts_with("mvcc"); });
   return options;
 }
 
 // A run whose faults the hunt decides.
 Options fixed_run(const Matrix& matrix, const std::string& workload, const Options& faults) {
-  Options options = options_for(matrix, workload, {{"time-limit", "8s"}});
-  std::erase_if(options, [](const auto& option) {
-    return option.first == "actions" || option.first == "without" || option.first == "recovery-time" ||
-           option.first == "election-time";
-  });
+  Options options = options_for(matrix, ChildRun::fixed_faults, workload, {{"time-limit", "8s"}});
   for (const auto& [name, text] : faults) options[name] = text;
   return options;
+}
+
+// The group `actions` performs no more of them than the user has named.
+Options run_of_one_group(const Matrix& matrix, const std::string& workload, const std::string& group) {
+  const Options& given = matrix.targets[matrix.hunt->target].options;
+  Options faults{{"nemesis", group}, {"nemesis." + group + ".interval", "1s"}};
+  if (group == "actions" && given.contains("actions")) faults["actions"] = given.at("actions");
+  return fixed_run(matrix, workload, faults);
 }
 
 // A hunt that counts episodes makes no other runs. The basics are left to a hunt's plain runs, but a night needs
@@ -91,7 +93,7 @@ HuntPlanner::HuntPlanner(const Matrix& matrix, HuntState& state, const FindingTa
 }
 
 Options HuntPlanner::sampled_options(const Matrix& matrix, const std::string& workload) {
-  return options_for(matrix, workload, {{"preset", "hunt"}});
+  return options_for(matrix, ChildRun::sampled, workload, {{"preset", "hunt"}});
 }
 
 // The main workload and kv-append have most of the runs. The kinds of objects share the rest evenly.
@@ -253,8 +255,7 @@ PlannedRun HuntPlanner::next(Duration left) {
     first_runs_.pop_front();
   } else if (const std::string group = take_owed_group(); !group.empty()) {
     run.stage = "only " + group;
-    run.spec.options =
-        fixed_run(matrix_, offer_.workloads.front(), {{"nemesis", group}, {"nemesis." + group + ".interval", "1s"}});
+    run.spec.options = run_of_one_group(matrix_, offer_.workloads.front(), group);
   } else if (const char* stage = scripted_stage(number, left)) {
     run.stage = stage;
     plan_tests(run, left);

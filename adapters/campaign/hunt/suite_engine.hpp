@@ -22,7 +22,7 @@ class SuiteEngine {
     std::function<void(const std::vector<std::string_view>&)> on_settled;
   };
 
-  // All references outlive it. The matrix is that of a hunt, and gets the runs.
+  // All references outlive it. The matrix gets the runs. REQUIRES: matrix.hunt.
   SuiteEngine(Matrix& matrix, SuiteCases& cases, FindingTally& tally, Setup setup, Progress& console);
 
   PoolEnd run();

@@ -249,19 +249,30 @@ class Expansion {
   bool too_many_ = false, twice_ = false;
 };
 
+Error error_of_problems(std::string_view path, std::vector<Problem> problems) {
+  std::stable_sort(problems.begin(), problems.end(), [](const Problem& a, const Problem& b) {
+    return std::pair(a.place.line, a.place.column) < std::pair(b.place.line, b.place.column);
+  });
+  std::vector<std::string> lines;
+  for (const Problem& problem : problems)
+    lines.push_back(fmt::format("{}:{}:{}: error: {}", path, problem.place.line, problem.place.column, problem.text));
+  return Error::bad_input(join(lines, "\n"));
+}
+
 }  // namespace
 
 Result<Matrix> read_matrix(std::string_view path, std::string_view bytes) {
   MatrixFile file = read_matrix_file(path, bytes);
   Expansion(file).go();
   if (file.problems.empty()) return std::move(file.matrix);
-  std::stable_sort(file.problems.begin(), file.problems.end(), [](const Problem& a, const Problem& b) {
-    return std::pair(a.place.line, a.place.column) < std::pair(b.place.line, b.place.column);
-  });
-  std::vector<std::string> lines;
-  for (const Problem& problem : file.problems)
-    lines.push_back(fmt::format("{}:{}:{}: error: {}", path, problem.place.line, problem.place.column, problem.text));
-  return Error::bad_input(join(lines, "\n"));
+  return error_of_problems(path, std::move(file.problems));
+}
+
+Result<std::vector<KnownFinding>> read_known_findings(std::string_view path, std::string_view bytes,
+                                                      const Subject& tested) {
+  MatrixFile file = read_known_file(path, bytes, tested);
+  if (file.problems.empty()) return std::move(file.matrix.known);
+  return error_of_problems(path, std::move(file.problems));
 }
 
 std::vector<std::string> command_of(const Matrix& matrix, const RunSpec& run) {

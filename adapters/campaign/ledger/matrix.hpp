@@ -83,7 +83,7 @@ struct Cell {
   std::size_t control_of = none;  // a canary
 };
 
-// A campaign that plans its own runs. Its matrix has those that are done.
+// A hunt or a suite, which plans its own runs. Its matrix has those that are done.
 struct Hunt {
   std::size_t target = 0;
   std::optional<std::uint64_t> seed = {};   // default: random
@@ -110,6 +110,9 @@ struct Matrix {
 
 // `path` is for messages. Bad input: all problems, one a line.
 Result<Matrix> read_matrix(std::string_view path, std::string_view bytes);
+// The tables of a file that is no campaign, for the suite of one target. Errors are as above.
+Result<std::vector<KnownFinding>> read_known_findings(std::string_view path, std::string_view bytes,
+                                                      const Subject& tested);
 
 // What follows `faultline`, but for --json and --out.
 std::vector<std::string> command_of(const Matrix& matrix, const RunSpec& run);

@@ -6,7 +6,6 @@
 #include <toml++/toml.h>
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <optional>
 #include <set>
@@ -21,11 +20,6 @@ namespace {
 
 constexpr std::uint64_t most_seeds = 1'000'000;
 
-// What the campaign decides itself for each run.
-constexpr std::array<std::string_view, 13> own_options{"dry-run",    "seed", "seeds", "out",     "threads",
-                                                       "keep-going", "json", "quiet", "verbose", "color",
-                                                       "events",     "open", "help"};
-
 Place place_of(const toml::source_region& region) { return {region.begin.line, region.begin.column}; }
 
 template <class Names>
@@ -37,15 +31,27 @@ std::string near_text(std::string_view word, const Names& names) {
 
 const VerbSpec& verb_of(bool simulated) { return *find_verb(simulated ? "sim" : "run"); }
 
-bool is_own(std::string_view name) {
-  return std::find(own_options.begin(), own_options.end(), name) != own_options.end();
+// A key of a campaign may also be an option under the name that another tool has for it.
+template <class Names>
+std::string near_option_text(std::string_view word, const Names& names) {
+  const std::vector<std::string_view> views(std::begin(names), std::end(names));
+  const std::string_view meant = meant_option(word, views);
+  return meant.empty() ? "" : fmt::format("; did you mean '{}'?", meant);
 }
 
 class Reader {
  public:
   explicit Reader(MatrixFile& file) : file_(file) {}
 
-  void read(const toml::table& table) {
+  void read_campaign(const toml::table& table) {
+    read_keys(table);
+    if (file_.matrix.hunt) return complete_hunt(table);
+    if (!table.contains("name")) problem({1, 1}, "the campaign has no name: write name = \"nightly\"");
+    if (!table.contains("matrix") && !table.contains("canary") && !table.contains("finding"))
+      problem({1, 1}, "the campaign has no runs: write a [matrix] with target, workload, nemesis and seeds");
+  }
+
+  void read_keys(const toml::table& table) {
     for (const auto& [key, node] : table) {
       const std::string name(key.str());
       if (name == "name") {
@@ -70,10 +76,6 @@ class Reader {
         problem(place_of(key.source()), fmt::format("unknown key '{}'{}", name, near_text(name, keys_in("Top level"))));
       }
     }
-    if (file_.matrix.hunt) return complete_hunt(table);
-    if (!table.contains("name")) problem({1, 1}, "the campaign has no name: write name = \"nightly\"");
-    if (!table.contains("matrix") && !table.contains("canary") && !table.contains("finding"))
-      problem({1, 1}, "the campaign has no runs: write a [matrix] with target, workload, nemesis and seeds");
   }
 
   // For each etcd among the targets that have runs. REQUIRES: all targets are known.
@@ -292,7 +294,8 @@ class Reader {
       return;
     }
     const OptionSpec* option = find_option(verb_of(target.simulated), name);
-    if (option == nullptr || is_own(name)) return unknown_option(target.simulated, name, place_of(key.source()), true);
+    if (option == nullptr || is_set_by_campaign(name))
+      return unknown_option(target.simulated, name, place_of(key.source()), true);
     const auto text = option_text(*option, node);
     if (!text) return;
     if (const std::string why = why_not_for(target, name, *text); !why.empty())
@@ -312,17 +315,17 @@ class Reader {
   }
 
   void unknown_option(bool simulated, const std::string& name, Place place, bool of_target) {
-    if (is_own(name)) return problem(place, fmt::format("'{}' is set by the campaign for each run", name));
+    if (is_set_by_campaign(name)) return problem(place, fmt::format("'{}' is set by the campaign for each run", name));
     std::vector<std::string_view> names;
     for (const OptionSpec& option : verb_of(simulated).options) {
-      if (!is_own(option.name)) names.push_back(option.name);
+      if (!is_set_by_campaign(option.name)) names.push_back(option.name);
     }
     if (of_target) std::ranges::copy(keys_in("[targets.NAME]"), std::back_inserter(names));
     if (find_option(verb_of(!simulated), name) != nullptr) {
       return problem(place, fmt::format("'{}' is an option of {} runs (world = \"{}\")", name,
                                         simulated ? "live" : "simulated", simulated ? "live" : "sim"));
     }
-    problem(place, fmt::format("unknown key '{}'{}", name, near_text(name, names)));
+    problem(place, fmt::format("unknown key '{}'{}", name, near_option_text(name, names)));
   }
 
   // `parameters` or `set`: each key as --set takes it, with its values.
@@ -430,17 +433,17 @@ class Reader {
   void read_option(Block& block, const std::string& name, const toml::key& key, const toml::node& node, bool canary) {
     const OptionSpec* option = find_option(*find_verb("run"), name);
     if (option == nullptr) option = find_option(*find_verb("sim"), name);
-    if (option == nullptr || is_own(name)) {
-      if (is_own(name)) return unknown_option(false, name, place_of(key.source()), false);
+    if (option == nullptr || is_set_by_campaign(name)) {
+      if (is_set_by_campaign(name)) return unknown_option(false, name, place_of(key.source()), false);
       std::set<std::string_view> names{"swarm", "parameters", "set"};
       if (canary) names.insert({"name", "expect"});
       names.insert("seeds");
       for (const char* verb : {"run", "sim"}) {
         for (const OptionSpec& known : find_verb(verb)->options) {
-          if (!is_own(known.name)) names.insert(known.name);
+          if (!is_set_by_campaign(known.name)) names.insert(known.name);
         }
       }
-      return problem(place_of(key.source()), fmt::format("unknown key '{}'{}", name, near_text(name, names)));
+      return problem(place_of(key.source()), fmt::format("unknown key '{}'{}", name, near_option_text(name, names)));
     }
     const auto* list = node.as_array();
     if (list != nullptr && option->kind != OptionKind::list) {
@@ -467,7 +470,7 @@ class Reader {
       }
       const OptionSpec* option = find_option(*find_verb("run"), name);
       if (option == nullptr) option = find_option(*find_verb("sim"), name);
-      if (option == nullptr || is_own(name)) {
+      if (option == nullptr || is_set_by_campaign(name)) {
         unknown_option(false, name, place_of(key.source()), false);
         continue;
       }
@@ -581,21 +584,8 @@ class Reader {
   std::optional<Place> etcd_list_;
 };
 
-}  // namespace
-
-std::string why_not_for(const Subject& target, std::string_view option, std::string_view text) {
-  if (!target.simulated && option.find('.') != std::string_view::npos) return {};  // `run` checks the keys of --set
-  if (!target.simulated && text == "default" && (option == "workload" || option == "nemesis")) return {};
-  const OptionSpec* spec = find_option(verb_of(target.simulated), option);
-  if (spec == nullptr) {
-    return fmt::format("target '{}' is {}, and {} runs have no such option", target.name,
-                       target.simulated ? "simulated" : "live", target.simulated ? "simulated" : "live");
-  }
-  return why_not(*spec, text).value_or("");
-}
-
-MatrixFile read_matrix_file(std::string_view path, std::string_view bytes) {
-  MatrixFile file;
+MatrixFile read_into(MatrixFile file, std::string_view path, std::string_view bytes,
+                     void (Reader::*read)(const toml::table&)) {
   toml::table table;
   try {
     table = toml::parse(bytes, path);
@@ -604,7 +594,7 @@ MatrixFile read_matrix_file(std::string_view path, std::string_view bytes) {
     return file;
   }
   Reader reader(file);
-  reader.read(table);
+  (reader.*read)(table);
   const auto offer = [&targets = file.matrix.targets](std::string_view name, std::string_view system, bool simulated) {
     if (std::any_of(targets.begin(), targets.end(), [&](const Subject& own) { return own.name == name; })) return;
     targets.push_back(
@@ -623,6 +613,30 @@ MatrixFile read_matrix_file(std::string_view path, std::string_view bytes) {
     }
   }
   return file;
+}
+
+}  // namespace
+
+std::string why_not_for(const Subject& target, std::string_view option, std::string_view text) {
+  if (!target.simulated && option.find('.') != std::string_view::npos) return {};  // `run` checks the keys of --set
+  if (!target.simulated && text == "default" && (option == "workload" || option == "nemesis")) return {};
+  const OptionSpec* spec = find_option(verb_of(target.simulated), option);
+  if (spec == nullptr) {
+    return fmt::format("target '{}' is {}, and {} runs have no such option", target.name,
+                       target.simulated ? "simulated" : "live", target.simulated ? "simulated" : "live");
+  }
+  return why_not(*spec, text).value_or("");
+}
+
+MatrixFile read_matrix_file(std::string_view path, std::string_view bytes) {
+  return read_into({}, path, bytes, &Reader::read_campaign);
+}
+
+MatrixFile read_known_file(std::string_view path, std::string_view bytes, const Subject& tested) {
+  MatrixFile file;
+  file.matrix.targets.push_back(tested);
+  file.hunted.text = tested.name;
+  return read_into(std::move(file), path, bytes, &Reader::read_keys);
 }
 
 }  // namespace faultline::campaign

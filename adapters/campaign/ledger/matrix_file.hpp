@@ -45,6 +45,8 @@ struct MatrixFile {
 };
 
 MatrixFile read_matrix_file(std::string_view path, std::string_view bytes);
+// A file that needs no more than [[known]] tables. They may name the tested target, which it does not define.
+MatrixFile read_known_file(std::string_view path, std::string_view bytes, const Subject& tested);
 
 // Why this option cannot have this text for that target; empty: it can.
 std::string why_not_for(const Subject& target, std::string_view option, std::string_view text);

@@ -3,16 +3,22 @@
 #pragma once
 
 #include "adapters/cli/options/catalogue.hpp"
+#include "adapters/cli/options/inheritance.hpp"
 #include "adapters/cli/options/options.hpp"
+#include "adapters/cli/options/parsing/suggestions.hpp"
 #include "adapters/cli/options/shipped.hpp"
 #include "adapters/cli/options/units.hpp"
 
 namespace faultline::campaign {
 
 using cli::catalogue_names;
+using cli::ChildRun;
 using cli::find_option;
 using cli::find_verb;
+using cli::inherited_options;
 using cli::is_in_catalogue;
+using cli::is_set_by_campaign;
+using cli::meant_option;
 using cli::OptionKind;
 using cli::OptionSpec;
 using cli::parse_rate;

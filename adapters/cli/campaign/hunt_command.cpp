@@ -8,12 +8,10 @@
 
 #include "adapters/campaign/hunt/hunt_engine.hpp"
 #include "adapters/deterministic/kernel.hpp"
-#include "adapters/model/command.hpp"
 #include "adapters/platform/toml_text.hpp"
 #include "adapters/runner/episodes/playing.hpp"
 #include "adapters/runner/sampling.hpp"
 #include "check/judge.hpp"
-#include "check/model_option.hpp"
 #include "commands.hpp"
 #include "known_option.hpp"
 #include "options/units.hpp"
@@ -25,73 +23,47 @@
 #include "targets/inventory.hpp"
 #include "targets/targets.hpp"
 #include "tested_commit.hpp"
-#include "workloads/data/padding.hpp"
+#include "tested_target.hpp"
 
 namespace faultline::cli {
 namespace {
 
 namespace fs = std::filesystem;
 
-// As a campaign's names have to be.
-std::string plain_name(std::string name) {
-  std::ranges::replace_if(
-      name, [](char c) { return !std::isalnum(static_cast<unsigned char>(c)) && c != '-' && c != '_'; }, '-');
-  return name;
-}
-
-toml::table hunted_target(const Settings& settings) {
-  toml::table target, keys, parameters;
-  std::vector<std::string_view> names(options_of_hunted_runs.begin(), options_of_hunted_runs.end());
-  names.insert(names.end(), {"nemesis", "time-limit", "reads"});
-  for (const std::string_view name : names) {
-    const bool is_file = name == "system" || name == "compose";
-    if (settings.given(name))
-      target.insert(name,
-                    is_file ? fs::absolute(settings.text(name)).lexically_normal().string() : settings.text(name));
+toml::table table_of_target(const campaign::Subject& target) {
+  constexpr std::string_view parameter_prefix = "parameters.";
+  toml::table table, keys, parameters;
+  for (const auto& [name, text] : target.options) {
+    if (name.starts_with(parameter_prefix)) {
+      parameters.insert(name.substr(parameter_prefix.size()), text);
+    } else {
+      (name.find('.') == std::string::npos ? table : keys).insert(name, text);
+    }
   }
-  if (settings.given("model-program"))
-    target.insert_or_assign("model-program",
-                            model::anchored(settings.text("model-program"), model_directory(settings)));
-  if (!settings.given("system")) target.insert("target", settings.text("target"));
-  for (const auto& [dotted, text] : settings.nemesis_parameters()) keys.insert("nemesis." + dotted, text);
-  parameters.insert(settings.parameters().begin(), settings.parameters().end());
-  if (!keys.empty()) target.insert("set", std::move(keys));
-  if (!parameters.empty()) target.insert("parameters", std::move(parameters));
-  return target;
+  if (!keys.empty()) table.insert("set", std::move(keys));
+  if (!parameters.empty()) table.insert("parameters", std::move(parameters));
+  return table;
 }
 
+// A hunt stores this file, from which `merge` learns its plan.
 // The known findings come first, so that their errors have the lines of the user's file.
-Result<std::string> campaign_file_of(const Settings& settings, const std::string& budget) {
-  if (const auto described = described_by(settings); !described) return described.error();
-  const std::string name = plain_name(name_of_target(settings));
+Result<std::string> campaign_file_of(const Settings& settings) {
+  const auto target = tested_target(settings);
+  if (!target) return target.error();
+  const std::string& name = target.value().name;
   const auto known = known_tables(settings, name);
   if (!known) return known.error();
+  const campaign::Hunt chosen = chosen_runs(settings);
   toml::table hunt{{"target", name}};
   toml::array workloads;
-  for (const std::string& workload : settings.list("workload")) workloads.push_back(workload);
+  for (const std::string& workload : chosen.workloads) workloads.push_back(workload);
   if (!workloads.empty()) hunt.insert("workloads", std::move(workloads));
-  if (settings.given("regressions")) hunt.insert("regressions", settings.text("regressions"));
-  if (settings.given("seed")) hunt.insert("seed", static_cast<std::int64_t>(settings.number("seed") & INT64_MAX));
-  toml::table file{{"hunt", std::move(hunt)}, {"targets", toml::table{{name, hunted_target(settings)}}}};
-  if (!budget.empty()) file.insert("budget", toml::table{{"total", budget}});
+  if (!chosen.regressions.empty()) hunt.insert("regressions", chosen.regressions);
+  if (chosen.seed) hunt.insert("seed", static_cast<std::int64_t>(*chosen.seed));
+  const toml::table file{{"hunt", std::move(hunt)},
+                         {"targets", toml::table{{name, table_of_target(target.value())}}},
+                         {"budget", toml::table{{"total", settings.text("budget")}}}};
   return known.value() + "\n" + toml_text(file);
-}
-
-// Two clients may both hold a lock after a pause, however correct the system is; `fenced-lock` allows for that.
-std::vector<std::string> workloads_of(const runner::RunConfig& config) {
-  std::vector<std::string> names;
-  const auto& description = config.system.description;
-  if (config.proposed || config.system.maelstrom || (description && !description->knows_its_workloads))
-    return {std::string(config.workload.name)};
-  const auto models = split(config.system.row->facts.models, '|');
-  for (const WorkloadInfo& info : description ? std::span<const WorkloadInfo>(description->workloads) : workloads()) {
-    const bool is_offered = description || models.empty() || std::ranges::count(models, info.model) > 0;
-    if (config.value_size > 0 && !takes_value_size(info)) continue;
-    if (is_offered && (info.name != "lock" || config.workload.name == "lock")) names.emplace_back(info.name);
-  }
-  const std::string_view main = !description && std::ranges::count(names, "mvcc") > 0 ? "mvcc" : config.workload.name;
-  std::ranges::stable_partition(names, [main](const std::string& name) { return name == main; });
-  return names;
 }
 
 std::vector<std::string> delicate_actions_of(const runner::RunConfig& config) {
@@ -159,29 +131,6 @@ Result<campaign::HuntState> state_in(const fs::path& directory, const campaign::
 
 }  // namespace
 
-Result<HuntPlan> plan_of_hunt(const Settings& settings, const std::string& budget) {
-  const auto toml = campaign_file_of(settings, budget);
-  if (!toml) return toml.error();
-  auto matrix = campaign::read_matrix(settings.given("known") ? settings.text("known") : "hunt", toml.value());
-  if (!matrix) return matrix.error();
-  return HuntPlan{std::move(matrix).value(), toml.value()};
-}
-
-campaign::RunSpec run_without_faults(const campaign::Matrix& matrix) {
-  campaign::RunSpec run{.target = matrix.hunt->target, .options = matrix.targets[matrix.hunt->target].options};
-  for (const char* name : {"without", "recovery-time", "election-time", "mvcc", "avoid"}) run.options.erase(name);
-  if (!matrix.hunt->workloads.empty()) run.options["workload"] = matrix.hunt->workloads.front();
-  run.options["nemesis"] = "none";
-  return run;
-}
-
-std::vector<std::string> hunted_workloads(const campaign::Matrix& matrix, const runner::RunConfig& config) {
-  if (!matrix.hunt->workloads.empty()) return matrix.hunt->workloads;
-  // A level of consistency belongs to one model.
-  if (matrix.targets[matrix.hunt->target].options.contains("consistency")) return {std::string(config.workload.name)};
-  return workloads_of(config);
-}
-
 int hunt(campaign::Matrix matrix, const std::string& toml, const Settings& settings, Console& console) {
   if (settings.given("parallel")) matrix.budget.parallel = settings.number("parallel");
   if (settings.flag("deterministic")) matrix.targets[matrix.hunt->target].options["deterministic"] = "true";
@@ -243,8 +192,10 @@ int hunt(campaign::Matrix matrix, const std::string& toml, const Settings& setti
 int hunt_command(const Settings& settings, Console& console) {
   if (settings.duration("budget") <= Duration())
     return fail(Error::bad_input("--budget must be more than 0s", "try --budget 10m"), console);
-  const auto plan = plan_of_hunt(settings, settings.text("budget"));
-  return plan ? hunt(plan.value().matrix, plan.value().toml, settings, console) : fail(plan.error(), console);
+  const auto toml = campaign_file_of(settings);
+  if (!toml) return fail(toml.error(), console);
+  auto matrix = campaign::read_matrix(settings.given("known") ? settings.text("known") : "hunt", toml.value());
+  return matrix ? hunt(std::move(matrix).value(), toml.value(), settings, console) : fail(matrix.error(), console);
 }
 
 }  // namespace faultline::cli

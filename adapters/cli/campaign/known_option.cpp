@@ -37,9 +37,9 @@ bool is_same_system(const campaign::Options& of_campaign, const Settings& settin
 }
 
 // Strings and their lists are the same in JSON and in TOML.
-std::string known_table_text(const KnownFinding& table, const std::string& target) {
+std::string known_table_text(const KnownFinding& table) {
   using stored_fields::list_of_strings;
-  const std::map<std::string, Value> fields{{"target", target},
+  const std::map<std::string, Value> fields{{"target", table.scope.target},
                                             {"workload", table.scope.workload},
                                             {"nemesis", table.scope.nemesis},
                                             {"cause", list_of_strings(table.causes)},
@@ -56,7 +56,8 @@ std::string known_table_text(const KnownFinding& table, const std::string& targe
 }
 
 // A campaign may have several targets, and calls them as it likes.
-Result<std::string> tables_of_campaign(const std::string& toml, const Settings& settings, const std::string& target) {
+Result<std::vector<KnownFinding>> tables_of_campaign(const std::string& toml, const Settings& settings,
+                                                     const std::string& target) {
   const auto matrix = campaign::read_matrix(settings.text("known"), toml);
   if (!matrix) return matrix.error();
   std::set<std::string> names;
@@ -66,24 +67,41 @@ Result<std::string> tables_of_campaign(const std::string& toml, const Settings& 
   if (names.empty())
     return Error::bad_input(settings.text("known") + ": none of its targets is this system",
                             "give one of them this description, or the name " + target);
-  std::string text;
+  std::vector<KnownFinding> tables;
   for (const KnownFinding& table : matrix.value().known) {
-    if (names.contains(table.scope.target)) text += known_table_text(table, target);
+    if (names.contains(table.scope.target)) tables.emplace_back(table).scope.target = target;
   }
-  return text;
+  return tables;
 }
 
-}  // namespace
-
-Result<std::string> known_tables(const Settings& settings, const std::string& target) {
+Result<std::string> text_of_known_file(const Settings& settings) {
   if (!settings.given("known")) return std::string();
   const std::string given = settings.text("known");
   std::error_code ignored;
   const bool is_own_list = fs::is_regular_file(given, ignored) && ::access(given.c_str(), X_OK) != 0;
   if (given == "etcd" && !is_own_list) return std::string(R"(known = "etcd")");
-  const auto text = read_file(given);
+  auto text = read_file(given);
   if (!text) return Error::bad_input(text.error().message, "give --known a file with [[known]] tables");
-  return is_campaign_file(text.value()) ? tables_of_campaign(text.value(), settings, target) : text;
+  return text;
+}
+
+}  // namespace
+
+Result<std::vector<KnownFinding>> known_findings(const Settings& settings, const campaign::Subject& target) {
+  const auto text = text_of_known_file(settings);
+  if (!text) return text.error();
+  if (is_campaign_file(text.value())) return tables_of_campaign(text.value(), settings, target.name);
+  return campaign::read_known_findings(settings.text("known"), text.value(), target);
+}
+
+Result<std::string> known_tables(const Settings& settings, const std::string& target) {
+  auto file = text_of_known_file(settings);
+  if (!file || !is_campaign_file(file.value())) return file;
+  const auto tables = tables_of_campaign(file.value(), settings, target);
+  if (!tables) return tables.error();
+  std::string text;
+  for (const KnownFinding& table : tables.value()) text += known_table_text(table);
+  return text;
 }
 
 }  // namespace faultline::cli

@@ -4,6 +4,7 @@
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
 #include "adapters/triage/finding_file.hpp"
+#include "options/inheritance.hpp"
 #include "reproduce/conversion.hpp"
 
 namespace faultline::cli {
@@ -34,11 +35,15 @@ campaign::Options regression_options(const triage::Reproducer& saved, const camp
   for (const auto& [name, text] : settings.nemesis_parameters()) {
     if (name.ends_with(".mechanism")) options["nemesis." + name] = text;
   }
-  constexpr std::array<const char*, 8> of_system{"target",    "system", "binary",  "compose",
-                                                 "inventory", "yes",    "network", "deterministic"};
-  for (const char* name : of_system) options.erase(name);
+  const auto is_of_hunted_system = [&](const std::string& name) {
+    return inherits(ChildRun::regression, settings.text("workload"), name);
+  };
+  // A recorded parameter holds unless the hunt sets it.
+  std::erase_if(options, [&](const auto& option) {
+    return is_of_hunted_system(option.first) && !option.first.starts_with("parameters.");
+  });
   for (const auto& [name, text] : hunted) {
-    if (name.starts_with("parameters.") || std::ranges::count(of_system, name) > 0) options[name] = text;
+    if (is_of_hunted_system(name)) options[name] = text;
   }
   return options;
 }

@@ -78,6 +78,10 @@ std::string model_choices() {
          gathered(cumulative_models, std::identity()) + "|txn|mvcc|" + gathered(convergence_models, std::identity()) +
          "|" + gathered(message_models, std::identity());
 }
+bool is_model_name(std::string_view name) {
+  return name == "auto" || name == program_model ||
+         std::ranges::count(split(model_choices(), '|'), canonical_model(name)) > 0;
+}
 std::string level_choices() {
   std::vector<std::string_view> names(consistency_levels.begin(), consistency_levels.end());
   for (const Level& level : levels()) names.push_back(level.name);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace faultline::cli {
@@ -18,6 +19,8 @@ std::string fsync_choices();
 std::string preset_choices();
 std::string avoid_choices();
 std::string model_choices();
+// Whether --model takes the name: one of model_choices(), another name of one, `auto` or `program`.
+bool is_model_name(std::string_view name);
 std::string level_choices();
 std::string language_choices();
 

@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 #include <utility>
 
-#include "help_layout.hpp"
 #include "options.hpp"
 #include "units.hpp"
 #include "workloads/maelstrom/workloads.hpp"
@@ -39,11 +39,14 @@ std::vector<Entry> entries_of(std::span<const OptionSpec> options) {
   return entries;
 }
 
+std::string meaning_of(const OptionSpec& option) {
+  return option.fallback.empty() ? option.help : fmt::format("{} (default: {})", option.help, option.fallback);
+}
+
+std::string values_of(const OptionSpec& option) { return "values: " + join(split(option.choices, '|'), ", "); }
+
 std::string description_of(const OptionSpec& option) {
-  std::string help = option.help;
-  if (!option.fallback.empty()) help += fmt::format(" (default: {})", option.fallback);
-  if (!option.choices.empty()) help += fmt::format("; values: {}", join(split(option.choices, '|'), ", "));
-  return help;
+  return option.choices.empty() ? meaning_of(option) : meaning_of(option) + "; " + values_of(option);
 }
 
 // A term and what it means, within 100 columns.
@@ -63,60 +66,54 @@ std::string explained(std::string_view term, std::string_view meaning, std::size
 
 constexpr std::size_t option_indent = 26;
 
-std::string option_section(std::string_view heading, const std::vector<Entry>& entries) {
+std::string option_section(std::string_view title, const std::vector<Entry>& entries) {
   if (entries.empty()) return {};
-  std::string out = fmt::format("\n{}:\n", heading);
-  for (const auto& [names, option] : entries) out += explained(names, description_of(*option), option_indent);
+  std::string out = fmt::format("\n{}:\n", title);
+  for (const auto& [names, option] : entries) {
+    out += explained(names, meaning_of(*option), option_indent);
+    if (!option->choices.empty()) out += explained("", values_of(*option), option_indent);
+  }
   return out;
 }
 
-// --set is in no table, because it is no key of a configuration.
-std::vector<OptionSpec> options_with_set(const VerbSpec& verb) {
-  std::vector<OptionSpec> options = verb.options;
-  const auto add_set = [&](std::string_view placeholder, const char* help) {
-    options.push_back({"set", OptionKind::text, placeholder, "", help, ""});
-  };
-  if (verb.name == "run" || verb.name == "hunt") {
-    add_set("KEY=VALUE",
-            "set a configuration key, such as nemesis.pause.interval=5s, or a parameter of the description; "
-            "`faultline reference settings` lists the keys");
-  } else if (verb.name == "replay") {
-    add_set("KEY=VALUE", "change an option or a parameter of the recorded run");
-  } else if (verb.name == "doctor" || verb.name == "suite") {
-    add_set("NAME=VALUE", "set a parameter of the description");
+// Options of one heading need not be adjacent in the table.
+std::string options_by_section(const std::vector<OptionSpec>& options) {
+  std::vector<std::string_view> headings;
+  for (const OptionSpec& option : options) {
+    if (std::ranges::count(headings, option.section) == 0) headings.push_back(option.section);
   }
+  std::string out;
+  for (const std::string_view title : headings) {
+    std::vector<Entry> entries = entries_of(options);
+    std::erase_if(entries, [&](const Entry& entry) { return entry.first->section != title; });
+    out += option_section(title, entries);
+  }
+  return out;
+}
+
+std::vector<OptionSpec> all_options(const VerbSpec& verb) {
+  std::vector<OptionSpec> options = options_with_set(verb);
+  options.insert(options.end(), common_options().begin(), common_options().end());
   return options;
 }
 
-std::string grouped_options(const VerbSpec& verb, const std::vector<OptionGroup>& groups) {
-  std::vector<OptionSpec> options = options_with_set(verb);
-  // The end of the help explains each fault.
-  for (OptionSpec& option : options) {
-    if (option.placeholder == "FAULTS") option.choices.clear();
-  }
-  std::vector<Entry> remaining = entries_of(options);
-  std::string out;
-  for (const OptionGroup& group : groups) {
-    std::vector<Entry> members;
-    for (const std::string& name : split(group.names, ' ')) {
-      const auto entry = std::ranges::find_if(remaining, [&](const Entry& one) { return one.first->name == name; });
-      if (entry == remaining.end()) continue;
-      members.push_back(*entry);
-      remaining.erase(entry);
-    }
-    out += option_section(group.heading, members);
-  }
-  return out + option_section(groups.empty() ? "Options" : "Other options", remaining);
+std::string help_opening(const VerbSpec& verb) {
+  std::string summary(verb.summary);
+  summary.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(summary.front())));
+  std::string out = fmt::format("{}.\n\nusage: faultline {}{}{} [options]\n\nExamples:\n", summary, verb.name,
+                                verb.arguments.empty() ? "" : " ", verb.arguments);
+  for (const auto& [command, purpose] : verb.examples) out += fmt::format("  {}\n      {}\n", command, purpose);
+  return out;
 }
 
-// The workloads or packages of faults that the verb has, each as `entry` writes it, under the heading.
+// The workloads or packages of faults that the verb has, each as `entry` writes it, under the title.
 template <class Rows, class Write>
-std::string choices_explained(const OptionSpec* option, std::string heading, const Rows& rows, Write entry) {
+std::string choices_explained(const OptionSpec* option, std::string title, const Rows& rows, Write entry) {
   if (option == nullptr) return {};
   for (const auto& row : rows) {
-    if (!why_not(*option, row.name)) heading += entry(row.name, row.description);
+    if (!why_not(*option, row.name)) title += entry(row.name, row.description);
   }
-  return heading;
+  return title;
 }
 
 std::string manual_entries(std::span<const OptionSpec> options) {
@@ -143,7 +140,7 @@ std::string verb_names() {
 std::string fish_completion() {
   std::string out = fmt::format("complete -c faultline -n __fish_use_subcommand -f -a '{}'\n", verb_names());
   for (const VerbSpec& verb : verbs()) {
-    for (const OptionSpec& option : verb.options) {
+    for (const OptionSpec& option : all_options(verb)) {
       out += fmt::format("complete -c faultline -n '__fish_seen_subcommand_from {}' -l {} -d {}", verb.name,
                          option.name, shell_word(option.help));
       out += option.choices.empty() ? "\n" : fmt::format(" -x -a '{}'\n", with_blanks(option.choices));
@@ -157,12 +154,10 @@ std::string bash_completion() {
   std::string cases;
   for (const VerbSpec& verb : verbs()) {
     std::vector<std::string> flags;
-    for (const auto options : {std::span(verb.options), common_options()}) {
-      for (const OptionSpec& option : options) {
-        flags.push_back(fmt::format("--{}", option.name));
-        if (!option.choices.empty())
-          cases += fmt::format("    {}:{}) words=\"{}\" ;;\n", verb.name, flags.back(), with_blanks(option.choices));
-      }
+    for (const OptionSpec& option : all_options(verb)) {
+      flags.push_back(fmt::format("--{}", option.name));
+      if (!option.choices.empty())
+        cases += fmt::format("    {}:{}) words=\"{}\" ;;\n", verb.name, flags.back(), with_blanks(option.choices));
     }
     cases += fmt::format("    {}:*) [ \"$COMP_CWORD\" -gt 1 ] && words=\"{}\" ;;\n", verb.name, join(flags, " "));
   }
@@ -181,27 +176,45 @@ complete -o default -F _faultline faultline
 
 std::string help_text() {
   std::string out =
-      "Faultline injects faults into distributed systems, and checks their histories for linearizability.\n\n";
-  out += "  faultline run --time-limit 30s          three nodes, faults, a verdict and a report\n";
-  out += "  faultline init mykv                     begin a test of your own system\n";
-  out += "  faultline hunt --system mykv            look for its bugs, unattended\n";
-  out += "  faultline check history.jsonl           check a history that was recorded elsewhere\n\nSubcommands:\n";
-  for (const VerbSpec& verb : verbs()) out += fmt::format("  {:<10} {}\n", verb.name, verb.summary);
-  out += "\n`faultline help SUBCOMMAND` lists its options. Also: --version, --man, --completion bash|zsh|fish\n";
-  return out + fmt::format("Exit codes: {}\n", exit_code_list());
+      "Faultline injects faults into distributed systems, and checks their histories for linearizability.\n";
+  std::string_view task;
+  for (const VerbSpec& verb : verbs()) {
+    if (std::exchange(task, verb.task) != verb.task) out += fmt::format("\n{}:\n", task);
+    out += fmt::format("  {:<10} {}\n", verb.name, verb.summary);
+  }
+  return out + R"(
+Examples:
+  faultline run                    test the built-in Raft under faults for 30 s
+  faultline init mykv              begin a test of your own system
+  faultline suite --system mykv    test your Raft against each of its rules
+  faultline check history.jsonl    check a history that was recorded elsewhere
+
+`faultline SUBCOMMAND --help` shows the usual options, and --help-all lists all of them.
+Faultline itself takes --version, --man and --completion bash|zsh|fish.
+)";
 }
 
 std::string help_text(const VerbSpec& verb) {
-  const HelpLayout layout = help_layout(verb.name);
-  std::string out = fmt::format("  {}\n      {}\n", verb.example, verb.summary);
-  for (const auto& [purpose, command] : layout.examples) out += fmt::format("  {}\n      {}\n", command, purpose);
-  out += fmt::format("\nusage: faultline {}{}{} [options]\n", verb.name, verb.arguments.empty() ? "" : " ",
-                     verb.arguments);
-  out += grouped_options(verb, layout.groups) + option_section("Output", entries_of(common_options()));
+  std::vector<OptionSpec> options = all_options(verb);
+  std::erase_if(options, [](const OptionSpec& option) { return option.use != Use::usual; });
+  for (OptionSpec& option : options) option.help = option.help.substr(0, option.help.find(';'));
+  const bool explains_values = find_option(verb, "nemesis") != nullptr;
+  return help_opening(verb) + option_section("Usual options", entries_of(options)) +
+         fmt::format("\n`faultline {} --help-all` lists all options{}.\nExit codes: {}\n", verb.name,
+                     explains_values ? ", and explains each workload and fault" : "", exit_code_list());
+}
+
+std::string full_help_text(const VerbSpec& verb) {
+  std::vector<OptionSpec> options = all_options(verb);
+  // The end of the help explains each fault.
+  for (OptionSpec& option : options) {
+    if (option.placeholder == "FAULTS") option.choices.clear();
+  }
+  std::string out = help_opening(verb) + options_by_section(options);
   const auto line = [](std::string_view name, std::string_view meaning) { return explained(name, meaning, 15); };
   const auto listed_workloads = verb.name == "maelstrom" ? maelstrom_workloads() : workloads();
   out += choices_explained(find_option(verb, "workload"), "\nWorkloads:\n", listed_workloads, line);
-  out += choices_explained(find_option(verb, "nemesis"), "\nFaults (or `none`):\n", packages(), line);
+  out += choices_explained(find_option(verb, "nemesis"), "\nValues of FAULTS (or `none`):\n", packages(), line);
   return out + fmt::format("\nExit codes: {}\n", exit_code_list());
 }
 
@@ -212,8 +225,8 @@ std::string man_page() {
   for (const VerbSpec& verb : verbs())
     out += fmt::format(".B faultline {}\n{} [options]\n.br\n", verb.name, verb.arguments);
   for (const VerbSpec& verb : verbs()) {
-    out += fmt::format(".SH {}\n{}.\nExample:\n.B {}\n", verb.name, verb.summary, verb.example);
-    out += manual_entries(verb.options);
+    out += fmt::format(".SH {}\n{}.\nExample:\n.B {}\n", verb.name, verb.summary, verb.examples.front().command);
+    out += manual_entries(options_with_set(verb));
   }
   out += ".SH COMMON OPTIONS\n" + manual_entries(common_options());
   const auto entry = [](std::string_view name, std::string_view meaning) {

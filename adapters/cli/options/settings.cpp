@@ -5,16 +5,18 @@
 
 #include <fmt/ranges.h>
 #include <toml++/toml.h>
-#include <CLI/CLI.hpp>
 
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
-#include <memory>
+#include <iterator>
+#include <utility>
 
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/toml_text.hpp"
+#include "parsing/command_line.hpp"
+#include "parsing/suggestions.hpp"
 #include "password.hpp"
 #include "shipped.hpp"
 #include "units.hpp"
@@ -26,7 +28,7 @@ namespace {
 Error all_problems(const std::vector<std::string>& problems) { return Error::bad_input(join(problems, "\n")); }
 
 std::string suggestion(std::string_view word, const std::vector<std::string_view>& known) {
-  const std::string_view near = nearest(word, known);
+  const std::string_view near = meant_option(word, known);
   return near.empty() ? "" : fmt::format("; did you mean '{}'?", near);
 }
 
@@ -96,11 +98,48 @@ bool has_script_as_program(const std::vector<std::string>& words) {
   return !std::filesystem::exists(words.back(), ignored);
 }
 
-// What may have been meant by an argument of `run` that is no configuration file.
-std::string advice_for_argument(const VerbSpec& verb, const std::string& word, bool has_endpoints) {
-  if (std::ranges::count(split(find_option(verb, "target")->choices, '|'), word) > 0)
-    return "; to test that system, write --target " + word;
-  return has_endpoints && !word.ends_with(".toml") ? "; to test while a command runs, put it last, after --" : "";
+std::string with_advice(const std::string& error, const std::string& advice) {
+  return advice.empty() ? error : error + "; " + advice;
+}
+
+// The first argument that the verb cannot take, or null. That of `run` must be a configuration file.
+const CommandLine::Argument* stray_argument(const VerbSpec& verb, const CommandLine& line) {
+  if (verb.name == "run" && !line.arguments.empty()) {
+    std::error_code ignored;
+    const std::string& path = line.arguments.front().word;
+    if (!std::filesystem::exists(path, ignored) || std::filesystem::is_directory(path, ignored))
+      return &line.arguments.front();
+  }
+  return line.arguments.size() > verb.arguments_max ? &line.arguments[verb.arguments_max] : nullptr;
+}
+
+// Empty if the word belongs to a wrong value before it, which has its own error.
+std::string stray_argument_error(const VerbSpec& verb, const CommandLine& line, const CommandLine::Argument& stray) {
+  const OptionSpec* previous = stray.previous;
+  const auto typed = previous == nullptr ? line.options.end() : line.options.find(previous->name);
+  if (typed != line.options.end() && why_not(*previous, typed->second)) return {};
+  const std::string word = escape_controls(stray.word);
+  std::string advice = advice_for_argument(verb, stray.word, previous);
+  if (advice.empty() && verb.name == "run" && &stray == &line.arguments.front()) {
+    const bool may_be_command = line.options.contains("endpoints") && !word.ends_with(".toml");
+    return with_advice(word + ": error: no such configuration file",
+                       may_be_command ? "to test while a command runs, put it last, after --" : "");
+  }
+  if (advice.empty())
+    advice = verb.arguments.empty() ? "it takes only options" : fmt::format("it takes one {}", verb.arguments);
+  return fmt::format("faultline {}: error: unexpected argument '{}'; {}", verb.name, word, advice);
+}
+
+// The error for the value of a flag, or nothing if it is valid.
+std::optional<std::string> flag_error(const VerbSpec& verb, std::string_view name, const std::string& text) {
+  const OptionSpec& option = *find_option(verb, name);
+  const auto why = why_not(option, text);
+  if (!why) return std::nullopt;
+  const std::string typed = text.empty() ? "''" : escape_controls(text);
+  const std::string advice = advice_for_value(verb, option, text);
+  // With advice, the list of all values would only distract.
+  const bool replaces_list = !advice.empty() && !option.choices.empty();
+  return fmt::format("--{} {}: error: {}", name, typed, with_advice(replaces_list ? "unknown value" : *why, advice));
 }
 
 // `--endpoints` without a value takes those of etcdctl. They are never taken unasked: who types `faultline run` means a cluster of its own.
@@ -111,13 +150,6 @@ std::vector<std::string> with_endpoints(std::vector<std::string> words) {
     if (is_alone) words[i] += fmt::format("={}", known);
   }
   return words;
-}
-
-std::string spellings_of(std::string_view option) {
-  static const std::map<std::string_view, std::string_view> others{
-      {"verbose", "-v,"}, {"help", "-h,"}, {"workload", "-w,"}};
-  return fmt::format("{}--{}{}", others.contains(option) ? others.at(option) : "", option,
-                     option == "binary" ? ",--bin" : "");
 }
 
 }  // namespace
@@ -229,9 +261,8 @@ void Settings::assign_dotted(const std::string& name, const std::string& text, c
                     near.empty() ? fmt::format("; {} has: {}", parts[1], fmt::join(known, ", ")) : near));
     return;
   }
-  if (!parse_duration(text)) {
-    problems.push_back(fmt::format("{}: error: {} = {}: a duration needs a unit: \"30s\", \"5m\"", place, name,
-                                   escape_controls(text)));
+  if (const auto why = why_not({.name = "interval", .kind = OptionKind::duration}, text)) {
+    problems.push_back(fmt::format("{}: error: {} = {}: {}", place, name, escape_controls(text), *why));
     return;
   }
   nemesis_[parts[1] + "." + parts[2]] = text;
@@ -357,81 +388,62 @@ Result<Settings> Settings::from_file(const VerbSpec& verb, const std::string& pa
 }
 
 Result<Settings> Settings::parse(const VerbSpec& verb, const std::vector<std::string>& words) {
-  CLI::App app;
-  app.set_help_flag();
-  app.allow_extras();
-  std::map<std::string_view, std::unique_ptr<std::vector<std::string>>> typed;
-  std::map<std::string_view, CLI::Option*> options;
-  const auto declare = [&](const OptionSpec& option) {
-    const std::string flags = spellings_of(option.name);
-    auto& storage = typed[option.name] = std::make_unique<std::vector<std::string>>();
-    options[option.name] = option.kind == OptionKind::flag
-                               ? app.add_flag(flags)
-                               : app.add_option(flags, *storage)->type_size(1)->allow_extra_args(false);
-  };
-  for (const OptionSpec& option : verb.options) declare(option);
-  for (const OptionSpec& option : common_options()) declare(option);
-  std::vector<std::string> sets;
-  if (verb.name == "run" || verb.name == "doctor" || verb.name == "hunt" || verb.name == "suite" ||
-      verb.name == "replay")
-    app.add_option("--set", sets)->allow_extra_args(false);
-
   if (verb.name == "run" && has_script_as_program(words)) {
     return Error::bad_input("faultline run: error: -- takes a program and its arguments, not one quoted line",
                             "give a line for the shell as --command 'LINE' --yes");
   }
-
+  const CommandLine line = split_command_line(verb, with_endpoints(verb.name == "run" ? with_command(words) : words));
   Settings settings(verb);
-  std::vector<std::string> problems;
-  try {
-    std::vector<std::string> reversed = with_endpoints(verb.name == "run" ? with_command(words) : words);
-    std::reverse(reversed.begin(), reversed.end());
-    app.parse(reversed);
-  } catch (const CLI::ParseError& error) {
-    return Error::bad_input(fmt::format("faultline {}: error: {}", verb.name, error.what()),
-                            fmt::format("`faultline {} --help` lists the options", verb.name));
-  }
-  if (options["help"]->count() > 0) {
-    settings.values_["help"] = "true";
+  if (line.options.contains("help") || line.options.contains("help-all")) {
+    const bool wants_all = line.options.contains("help-all") || std::ranges::count(words, "--all") > 0;
+    settings.set(wants_all ? "help-all" : "help", "true");
     return settings;
   }
-  bool is_for_node = false;
-  for (const std::string& word : app.remaining()) {
-    if (verb.name == "maelstrom" && word == "--" && !std::exchange(is_for_node, true)) continue;
-    if (!is_for_node && word.size() > 1 && word.front() == '-') {
-      const std::string name = word.substr(word.find_first_not_of('-'));
-      problems.push_back(fmt::format("faultline {}: error: unknown option '{}'{}", verb.name, escape_controls(word),
-                                     suggestion(name, option_names(verb))));
+
+  std::vector<std::string> problems = line.errors;
+  // After an unknown option or a stray word, it is not known which file or system the keys were meant for.
+  const bool has_arguments = problems.empty() && settings.take_arguments(line, problems);
+  if (has_arguments) settings.take_keys(line, problems);
+  for (const auto& [name, text] : line.options) {
+    if (const auto error = flag_error(verb, name, text)) {
+      problems.push_back(*error);
     } else {
-      settings.arguments_.push_back(word);
+      settings.assign(name, text, fmt::format("--{}", name), problems);
     }
-  }
-  if (verb.name == "run" && !settings.arguments_.empty()) {
-    const std::string advice = advice_for_argument(verb, settings.arguments_[0], options["endpoints"]->count() > 0);
-    if (!std::filesystem::exists(settings.arguments_[0])) {
-      problems.push_back(fmt::format("{}: error: no such configuration file{}", settings.arguments_[0], advice));
-    } else {
-      settings.read_file(settings.arguments_[0], problems);
-    }
-  }
-  // These decide what a plain key means. Their problems are reported with the other flags.
-  for (const std::string_view name : {"system", "target"}) {
-    if (typed.contains(name) && !typed[name]->empty()) settings.set(name, typed[name]->back());
-  }
-  if (verb.name == "replay") std::swap(settings.deferred_keys_, sets);
-  settings.assign_keys(sets, problems);
-  for (const auto& [name, option] : options) {
-    if (option->count() == 0) continue;
-    const std::string text = find_option(verb, name)->kind == OptionKind::flag ? "true" : typed[name]->back();
-    settings.assign(name, text, fmt::format("--{}", name), problems);
-  }
-  if (settings.arguments_.size() < verb.arguments_min || settings.arguments_.size() > verb.arguments_max) {
-    problems.push_back(fmt::format("faultline {}: error: expected {}, found {} argument{}", verb.name,
-                                   verb.arguments.empty() ? "no arguments" : verb.arguments, settings.arguments_.size(),
-                                   settings.arguments_.size() == 1 ? "" : "s"));
   }
   if (!problems.empty()) return all_problems(problems);
   return settings;
+}
+
+bool Settings::take_arguments(const CommandLine& line, std::vector<std::string>& problems) {
+  if (const CommandLine::Argument* stray = stray_argument(*verb_, line)) {
+    if (std::string error = stray_argument_error(*verb_, line, *stray); !error.empty())
+      problems.push_back(std::move(error));
+    return false;
+  }
+  const std::size_t count = line.arguments.size();
+  if (count < verb_->arguments_min) {
+    problems.push_back(fmt::format("faultline {}: error: expected {}, found {} argument{}", verb_->name,
+                                   verb_->arguments, count, count == 1 ? "" : "s"));
+    return false;
+  }
+  for (const CommandLine::Argument& argument : line.arguments) arguments_.push_back(argument.word);
+  if (verb_->name == "run" && count > 0) read_file(arguments_.front(), problems);
+  return true;
+}
+
+void Settings::take_keys(const CommandLine& line, std::vector<std::string>& problems) {
+  if (verb_->name == "replay") {
+    deferred_keys_ = line.keys;
+    return;
+  }
+  // These decide what a plain key means. Their problems are reported with the other flags.
+  for (const std::string_view name : {"system", "target"}) {
+    if (!line.options.contains(name)) continue;
+    if (flag_error(*verb_, name, line.options.at(name))) return;
+    set(name, line.options.at(name));
+  }
+  assign_keys(line.keys, problems);
 }
 
 bool Settings::given(std::string_view name) const { return find(name) != nullptr; }

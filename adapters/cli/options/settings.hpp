@@ -20,6 +20,8 @@
 
 namespace faultline::cli {
 
+struct CommandLine;
+
 class Settings {
  public:
   // What the user typed after the verb. Reads the configuration file of `run` if one is named.
@@ -72,6 +74,9 @@ class Settings {
 
  private:
   explicit Settings(const VerbSpec& verb) : verb_(&verb) {}
+  // Returns false if they are not those that the verb takes.
+  bool take_arguments(const CommandLine& line, std::vector<std::string>& problems);
+  void take_keys(const CommandLine& line, std::vector<std::string>& problems);
   void read_file(const std::string& path, std::vector<std::string>& problems, std::string_view section = {});
   void read_toml(const Result<std::string>& source, const std::string& path, std::vector<std::string>& problems,
                  std::string_view section);

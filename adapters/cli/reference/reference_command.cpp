@@ -65,13 +65,13 @@ std::string described_choices(const std::string& column, const Rows& rows) {
 std::string options_page() {
   std::map<std::string, std::string_view> first_owners;
   std::string page =
-      "Results go to stdout, and progress to stderr. Every option of `run` is also a key of its configuration file.\n"
-      "`run`, `hunt`, `replay` and `doctor` also take [`--set KEY=VALUE`](settings.md).\n\n## Options of all "
-      "subcommands\n" +
+      "`faultline run --help` shows the usual options of `run`, and `faultline run --help-all` lists all of them, as "
+      "this page\ndoes. Results go to stdout, and progress to stderr. Every option of `run` is also a key of its "
+      "configuration file.\n[Keys of --set](settings.md) lists the other keys.\n\n## Options of all subcommands\n" +
       option_table(common_options(), "", first_owners);
   for (const VerbSpec& verb : verbs()) {
     page += fmt::format("\n## {0}\n\n`faultline {0}{1}{2}`: {3}.\n{4}", verb.name, verb.arguments.empty() ? "" : " ",
-                        verb.arguments, verb.summary, option_table(verb.options, verb.name, first_owners));
+                        verb.arguments, verb.summary, option_table(options_with_set(verb), verb.name, first_owners));
   }
   return page + "\n## Workloads\n" + described_choices("workload", workloads()) +
          described_choices("with `--target maelstrom`", maelstrom_workloads()) + "\n## Fault groups\n" +

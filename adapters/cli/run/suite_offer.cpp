@@ -6,6 +6,7 @@
 
 #include "adapters/runner/sampling.hpp"
 #include "history/base/phrases.hpp"
+#include "options/inheritance.hpp"
 #include "run/preset_options.hpp"
 #include "targets/targets.hpp"
 
@@ -153,11 +154,8 @@ SuiteSubject suite_subject(const campaign::Options& given, Settings settings, ru
   config.workload = find_workload(workload).value();
   settings.set("workload", workload);
   settings.set("preset", "hunt");
-  SuiteSubject subject{offer_to_suite(given, config, possible_groups(settings, config)), given};
-  for (const char* name :
-       {"nemesis", "without", "actions", "recovery-time", "election-time", "mvcc", "avoid", "messages"})
-    subject.options.erase(name);
-  std::erase_if(subject.options, [](const auto& option) { return option.first.starts_with("mvcc."); });
+  SuiteSubject subject{offer_to_suite(given, config, possible_groups(settings, config)),
+                       inherited_options(given, ChildRun::suite, workload)};
   subject.options["workload"] = workload;
   subject.options.emplace("check-time-limit", "30s");
   const auto described = described_by(settings);

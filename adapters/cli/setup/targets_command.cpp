@@ -59,7 +59,7 @@ std::string summary_line(const Json& entry) {
 }
 
 std::string details_of(const Json& entry) {
-  if (!entry.contains("description")) return "\n`faultline run --help` lists its options.\n";
+  if (!entry.contains("description")) return "\n`faultline run --help-all` lists its options.\n";
   std::vector<std::string> workloads;
   for (const Json& workload : entry["workloads"]) {
     const std::string level = workload["consistency"];

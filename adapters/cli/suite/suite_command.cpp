@@ -8,9 +8,10 @@
 #include "adapters/campaign/suite/suite_results.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/runner/record/conclude.hpp"
-#include "campaign/hunt_command.hpp"
+#include "campaign/known_option.hpp"
 #include "campaign/preparation.hpp"
 #include "campaign/tested_commit.hpp"
+#include "campaign/tested_target.hpp"
 #include "commands.hpp"
 #include "earlier_result.hpp"
 #include "history/base/phrases.hpp"
@@ -45,6 +46,17 @@ void list_tests(const campaign::SuiteCases& cases, Console& console) {
   }
   if (console.json()) text = to_json(Value::map({{"schema", 1}, {"tests", Value::list(std::move(objects))}})) + "\n";
   console.result(text);
+}
+
+// It has no runs yet. The engine adds each one when it has ended.
+Result<campaign::Matrix> matrix_of_suite(const Settings& settings) {
+  const auto target = tested_target(settings);
+  auto known = target ? known_findings(settings, target.value()) : target.error();
+  if (!known) return known.error();
+  return campaign::Matrix{.name = target.value().name,
+                          .targets = {target.value()},
+                          .known = std::move(known).value(),
+                          .hunt = chosen_runs(settings)};
 }
 
 Result<SuiteSubject> subject_of(const campaign::Matrix& matrix, Console& console) {
@@ -188,10 +200,10 @@ int suite_command(const Settings& settings, Console& console) {
     list_tests(enumerate_cases(variants.value(), {}), console);
     return 0;
   }
-  auto plan = plan_of_hunt(settings);
-  const auto subject = plan ? subject_of(plan.value().matrix, console) : plan.error();
+  auto plan = matrix_of_suite(settings);
+  const auto subject = plan ? subject_of(plan.value(), console) : plan.error();
   if (!subject) return fail(subject.error(), console);
-  campaign::Matrix& matrix = plan.value().matrix;
+  campaign::Matrix& matrix = plan.value();
   auto planned = plan_suite(settings, matrix, enumerate_cases(variants.value(), subject.value().offer));
   if (!planned) return fail(planned.error(), console);
   if (settings.flag("list")) {

@@ -48,6 +48,8 @@ Result<containers::ContainerOptions> containers_of(const Settings& settings, con
   return options;
 }
 
+bool is_target_name(const std::string& word) { return !why_not(*find_option(*find_verb("run"), "target"), word); }
+
 // Those of all workloads if `workload` is empty. A cluster that already runs takes no faults, and has a low rate.
 Result<void> apply_defaults(Settings& settings, const systems::Description& system, std::string_view workload) {
   for (const systems::OptionDefault& usual : system.defaults) {
@@ -149,7 +151,11 @@ Result<std::optional<Described>> described_by(const Settings& settings) {
   if (settings.is_from_catalogue() && !std::filesystem::exists(settings.description_path()))
     return Error::environment("the catalogue is not installed: there is no " + settings.description_path(),
                               "keep the directory share/faultline beside the program's bin");
-  auto system = systems::read_description(settings.description_path(), settings.parameters());
+  const std::string path = settings.description_path();
+  if (std::error_code ignored; !std::filesystem::exists(path, ignored) && is_target_name(path))
+    return Error::bad_input(fmt::format("--system {}: there is no such description", path),
+                            fmt::format("did you mean '--target {}'?", path));
+  auto system = systems::read_description(path, settings.parameters());
   if (!system) return system.error();
   Described described{.system = std::move(system).value()};
   if (auto added = add_next_versions(described.system, settings.list("upgrade-to")); !added) return added.error();

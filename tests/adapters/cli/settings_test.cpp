@@ -1,5 +1,4 @@
 #include "adapters/cli/options/settings.hpp"
-#include "adapters/cli/options/help_layout.hpp"
 #include "adapters/cli/options/units.hpp"
 
 #include <gtest/gtest.h>
@@ -69,7 +68,7 @@ TEST_F(SettingsTest, TheResolvedConfigurationRepeatsTheRun) {
 TEST_F(SettingsTest, AllProblemsOfAFileAreReportedAtOnceWithTheirPlaces) {
   EXPECT_EQ(problems("nodes = 3\ntime-limit = 30\nworkloat = \"register\"\n[nemesis.pause]\nintervall = \"5s\"\n"),
             "test.toml:5:1: error: unknown key 'nemesis.pause.intervall'; did you mean 'interval'?\n"
-            "test.toml:2:14: error: time-limit = 30: a duration needs a unit: \"30s\", \"5m\"\n"
+            "test.toml:2:14: error: time-limit = 30: a duration needs a unit; did you mean '30s'?\n"
             "test.toml:3:1: error: unknown key 'workloat'; did you mean 'workload'?");
 }
 
@@ -80,10 +79,10 @@ TEST_F(SettingsTest, BrokenTomlNamesLineAndColumn) {
 TEST_F(SettingsTest, AnUnknownChoiceGetsItsNearestMatch) {
   EXPECT_EQ(
       problems("workload = \"regster\"\n"),
-      "test.toml:1:12: error: workload = regster: 'regster' is not one of register, cas-register, kv-append, set, "
-      "queue, log, lock, fenced-lock, lease, append, wr, long-fork, write-skew, bank, mvcc, program, lin-kv, echo, "
-      "unique-ids, broadcast, g-set, g-counter, pn-counter, txn-list-append, txn-rw-register, kafka; did you mean "
-      "'register'?");
+      "test.toml:1:12: error: workload = regster: unknown value 'regster'; did you mean 'register'? The values are "
+      "register, cas-register, kv-append, set, queue, log, lock, fenced-lock, lease, append, wr, long-fork, "
+      "write-skew, bank, mvcc, program, lin-kv, echo, unique-ids, broadcast, g-set, g-counter, pn-counter, "
+      "txn-list-append, txn-rw-register, kafka");
 }
 
 TEST_F(SettingsTest, ANumberOutOfRangeIsRefused) {
@@ -94,56 +93,20 @@ TEST_F(SettingsTest, AMisspeltFlagGetsItsNearestMatch) {
   const auto parsed = parse({"--time-limt", "3s"});
   ASSERT_FALSE(parsed.ok());
   EXPECT_EQ(parsed.error().exit_code(), 64);
-  EXPECT_NE(parsed.error().message.find("unknown option '--time-limt'; did you mean 'time-limit'?"), std::string::npos);
+  EXPECT_NE(parsed.error().message.find("unknown option '--time-limt'; did you mean '--time-limit 3s'?"),
+            std::string::npos);
 }
 
 TEST_F(SettingsTest, AFlagWithoutItsUnitIsRefused) {
   const auto parsed = parse({"--time-limit", "30"});
   ASSERT_FALSE(parsed.ok());
-  EXPECT_EQ(parsed.error().message, "--time-limit: error: time-limit = 30: a duration needs a unit: \"30s\", \"5m\"");
+  EXPECT_EQ(parsed.error().message, "--time-limit 30: error: a duration needs a unit; did you mean '30s'?");
 }
 
 TEST_F(SettingsTest, TooFewArgumentsAreRefused) {
   const auto parsed = parse({"history.jsonl"}, "verify");
   ASSERT_FALSE(parsed.ok());
   EXPECT_NE(parsed.error().message.find("expected HISTORY… CERTIFICATE, found 1 argument"), std::string::npos);
-}
-
-TEST_F(SettingsTest, EveryVerbsHelpFitsAHundredColumnsAndStartsWithAnExample) {
-  for (const VerbSpec& verb : verbs()) {
-    const std::string help = help_text(verb);
-    for (const std::string& line : split(help + help_text(), '\n'))
-      EXPECT_LE(std::ranges::count_if(line, [](char c) { return (c & 0xC0) != 0x80; }), 100) << line;
-    EXPECT_EQ(help.find("\n  pause         pauses daemons") != help.npos, find_option(verb, "nemesis") != nullptr);
-    EXPECT_TRUE(help.starts_with("  faultline ")) << verb.name;
-  }
-}
-
-TEST_F(SettingsTest, HelpListsEachOptionOnceAndGroupsThemWhereTheyAreMany) {
-  for (const VerbSpec& verb : verbs()) {
-    const std::string help = help_text(verb);
-    EXPECT_EQ(help.find("Other options"), help.npos) << verb.name;
-    EXPECT_TRUE(verb.options.size() <= 10 || help.find("[options]\n\nCommon options:") != help.npos) << verb.name;
-    for (const OptionSpec& option : verb.options) {
-      const std::string entry = (option.help.empty() ? ", --" : "\n  --") + std::string(option.name) + " ";
-      EXPECT_NE(help.find(entry), help.npos) << verb.name << entry;
-      EXPECT_EQ(help.find(entry), help.rfind(entry)) << verb.name << entry;
-    }
-    for (const OptionGroup& group : help_layout(verb.name).groups) {
-      for (const std::string& name : split(group.names, ' '))
-        EXPECT_TRUE(name == "set" || find_option(verb, name) != nullptr) << verb.name << " --" << name;
-    }
-  }
-}
-
-TEST_F(SettingsTest, TheExamplesOfTheHelpAreValidCommandLines) {
-  for (const VerbSpec& verb : verbs()) {
-    for (const HelpExample& example : help_layout(verb.name).examples) {
-      const std::vector<std::string> words = split(example.command, ' ');
-      EXPECT_EQ(words.at(1), verb.name);
-      EXPECT_TRUE(Settings::parse(verb, {words.begin() + 2, words.end()}).ok()) << example.command;
-    }
-  }
 }
 
 TEST_F(SettingsTest, EveryDefaultIsAValueOfItsOption) {

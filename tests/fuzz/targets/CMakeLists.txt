@@ -10,7 +10,6 @@ find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
 find_package(simdjson REQUIRED)
 find_package(tomlplusplus REQUIRED)
-find_package(CLI11 REQUIRED)
 
 # Release is quick enough to look at much; without a build type it is quick to compile, which is what that preset wants.
 add_compile_options(-g1 -fno-omit-frame-pointer -D_GLIBCXX_ASSERTIONS)
@@ -26,11 +25,13 @@ add_library(faultline_fuzz_readers STATIC ../exercise.cpp ../readers.cpp ../cert
   ${root}/checker/proof/certificate.cpp ${root}/checker/proof/digest.cpp ${root}/checker/verdict.cpp ${root}/checker/txn/levels.cpp
   ${root}/nemesis/schedule.cpp ${root}/nemesis/fault.cpp ${root}/nemesis/grudge.cpp ${root}/nemesis/resolve.cpp ${root}/nemesis/drawing/packages.cpp
   ${root}/nemesis/drawing/draw.cpp ${root}/nemesis/kinds.cpp ${root}/nemesis/parameters.cpp
-  ${root}/adapters/cli/options/settings.cpp ${root}/adapters/cli/options/password.cpp ${root}/adapters/platform/read_file.cpp ${root}/adapters/platform/spelling.cpp ${root}/adapters/cli/options/options.cpp ${root}/adapters/cli/options/units.cpp)
+  ${root}/adapters/cli/options/settings.cpp ${root}/adapters/cli/options/password.cpp ${root}/adapters/platform/read_file.cpp ${root}/adapters/platform/spelling.cpp ${root}/adapters/cli/options/options.cpp ${root}/adapters/cli/options/units.cpp
+  ${root}/adapters/cli/options/option_tables.cpp ${root}/adapters/cli/options/option_values.cpp
+  ${root}/adapters/cli/options/parsing/command_line.cpp ${root}/adapters/cli/options/parsing/suggestions.cpp)
 target_include_directories(faultline_fuzz_readers PUBLIC ${root} ${root}/checker ${root}/workloads ${root}/nemesis
                            ${root}/adapters/cli ${root}/adapters/live ..)
 target_link_libraries(faultline_fuzz_readers PUBLIC faultline::history fmt::fmt nlohmann_json::nlohmann_json
-                      tomlplusplus::tomlplusplus CLI11::CLI11 PRIVATE faultline_flags)
+                      tomlplusplus::tomlplusplus PRIVATE faultline_flags)
 faultline_batch(faultline_fuzz_readers ${root} BY_DIRECTORY)
 faultline_optimise(faultline_fuzz_readers 2 standard)
 

@@ -17,6 +17,8 @@ std::string preset_choices() { return "default"; }
 std::string language_choices() { return "python|http"; }
 std::string level_choices() { return "serializable"; }
 std::string model_choices() { return "register"; }
+bool is_model_name(std::string_view name) { return name == "register"; }
+std::string maelstrom_choices() { return "echo"; }
 std::string fsync_by_target() { return ""; }
 std::string cluster_targets(std::string_view) { return ""; }
 
