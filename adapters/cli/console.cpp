@@ -12,6 +12,9 @@
 #include <cstdlib>
 #include <fstream>
 
+#include "adapters/platform/spelling.hpp"
+#include "line_breaks.hpp"
+
 namespace faultline::cli {
 
 namespace {
@@ -86,6 +89,18 @@ void put(std::FILE* stream, std::string_view text) {
   put_verbatim(stream, without_commands(text));
 }
 
+// It is 0 for a file or a pipe.
+std::size_t width_of(std::FILE* stream) {
+  winsize size{};
+  return ::ioctl(::fileno(stream), TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
+}
+
+// A file gets whole lines, so that a search finds them.
+void put_prose(std::FILE* stream, std::string_view text) {
+  const std::size_t width = width_of(stream);
+  put(stream, width == 0 ? std::string(text) : break_between_words(text, width, called_as()));
+}
+
 }  // namespace
 
 Console::Console(const Settings& settings)
@@ -94,7 +109,7 @@ Console::Console(const Settings& settings)
       quiet_(settings.flag("quiet")),
       verbose_(settings.flag("verbose")),
       terminal_(::isatty(STDERR_FILENO) == 1 && environment("TERM") != "dumb"),
-      style_{.colour = wants_colour(settings.text("color")), .utf8 = has_utf8()} {}
+      style_{.colour = wants_colour(settings.text("color")), .utf8 = has_utf8(), .verbose = verbose_} {}
 
 Console::~Console() { erase_line(); }
 
@@ -125,8 +140,8 @@ void Console::progress(std::string_view text) {
   last_drawn_ = now;
   if (events_) return event("progress", text);
   if (!terminal_) return put(stderr, fmt::format("{}  {}\n", phase_, text));
-  winsize size{};
-  const std::size_t columns = ::ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : 80;
+  const std::size_t width = width_of(stderr);
+  const std::size_t columns = width > 0 ? width : 80;
   const std::string line = fmt::format("{}  {}", phase_, text);
   put(stderr, "\r\x1b[K" + line.substr(0, columns - 1));
   line_drawn_ = true;
@@ -136,7 +151,7 @@ void Console::note(std::string_view text) {
   if (events_) return event("log", text);
   if (quiet_) return;
   erase_line();
-  put(stderr, std::string(text) + "\n");
+  put_prose(stderr, std::string(text) + "\n");
 }
 
 void Console::log(std::string_view text) {
@@ -146,7 +161,7 @@ void Console::log(std::string_view text) {
 void Console::error(std::string_view text) {
   if (events_) return event("log", text);
   erase_line();
-  put(stderr, std::string(text) + "\n");
+  put_prose(stderr, std::string(text) + "\n");
 }
 
 void Console::annotations(std::string_view lines) {
@@ -162,7 +177,8 @@ void Console::annotations(std::string_view lines) {
 
 void Console::result(std::string_view text) {
   erase_line();
-  put(stdout, text);
+  if (json_) return put(stdout, text);
+  put_prose(stdout, text);
 }
 
 void Console::summary(std::string_view markdown) {

@@ -2,7 +2,8 @@
 // line.
 //
 // On a terminal progress is one line, redrawn at most ten times a second and erased at the end; otherwise a plain line
-// every ten seconds and at each change of phase. One Console per process, used from the main thread.
+// every ten seconds and at each change of phase. On a terminal, long lines break between words. One Console per process,
+// used from the main thread.
 #pragma once
 
 #include <string>
