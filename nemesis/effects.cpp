@@ -1,14 +1,12 @@
 #include <faultline/effects.hpp>
 
 #include <faultline/nemesis.hpp>
-#include <faultline/system_event.hpp>
 
 #include <algorithm>
 #include <array>
-#include <charconv>
-#include <optional>
 #include <set>
 
+#include "history/faults/leaders.hpp"
 #include "strict.hpp"
 
 namespace faultline {
@@ -22,52 +20,6 @@ std::string counted_evidence(std::uint64_t count, std::string_view text) {
     words.find("ies ") + 2 == last ? words.replace(last - 2, 3, "y") : words.erase(last, 1);
   words.pop_back();
   return words;
-}
-
-// The first rises and changes that completions tell of, one event after the other.
-class Leadership {
- public:
-  // Whether this event tells of a leader other than the last known.
-  bool changed(const Value& extra) {
-    if (const auto term = number_of(extra.get("raft_term"))) {
-      const bool rose = term_ && *term > *term_;
-      term_ = std::max(term_.value_or(*term), *term);
-      return rose;
-    }
-    const Value& leader = extra.get("leader");
-    if (term_ || leader.is_null()) return false;
-    const bool other = !leader_.is_null() && leader != leader_;
-    leader_ = leader;
-    return other;
-  }
-
- private:
-  static std::optional<std::int64_t> number_of(const Value& value) {
-    if (value.is_integer()) return value.as_integer();
-    if (!value.is_string()) return std::nullopt;
-    const std::string_view text = value.as_text();
-    std::int64_t n = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
-    if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-    return n;
-  }
-  std::optional<std::int64_t> term_;
-  Value leader_;
-};
-
-// How many leaders the status probe saw: one for each term, or without terms, each time another node begins to lead.
-std::size_t leaders_by_status(const History& history) {
-  std::set<std::pair<std::int64_t, std::vector<std::string>>> by_term;
-  std::map<std::vector<std::string>, bool> led;
-  std::vector<std::string> last;
-  std::size_t without_term = 0;
-  for (const SystemEvent& sample : system_events(history, SystemEvent::Kind::status)) {
-    const NodeStatus& status = sample.status;
-    const bool begins = !std::exchange(led[sample.nodes], status.leads()) && status.leads();
-    if (status.leads() && status.term) by_term.emplace(*status.term, sample.nodes);
-    if (begins && !status.term && std::exchange(last, sample.nodes) != sample.nodes) ++without_term;
-  }
-  return by_term.size() + without_term;
 }
 
 // Whether a fault of this kind may be one of the package's.
@@ -98,14 +50,12 @@ void describe_effect(KindEffect& mine) {
     append(counted_evidence(missed->second, "faults meant for the leader found none"));
 }
 
-// The completions that tell of a new leader.
+// The events that show a new leader, in their order.
 std::vector<EventIndex> changes_of_leader(const History& history) {
-  Leadership leadership;
   std::vector<EventIndex> changes;
-  for (EventIndex i = 0; i < history.size(); ++i) {
-    const bool is_answer = history.process(i) != nemesis_process && history.type(i) != EventType::invoke;
-    if (is_answer && leadership.changed(history.extra(i))) changes.push_back(i);
-  }
+  for (const Leadership& leadership : leaderships(history)) changes.push_back(leadership.seen);
+  if (!changes.empty()) changes.erase(changes.begin());
+  std::ranges::sort(changes);
   return changes;
 }
 
@@ -158,10 +108,7 @@ std::vector<KindEffect> fault_effects(const History& history) {
   return effects;
 }
 
-std::size_t leader_changes(const History& history) {
-  const std::size_t leaders = leaders_by_status(history);
-  return leaders > 0 ? leaders - 1 : changes_of_leader(history).size();
-}
+std::size_t leader_changes(const History& history) { return changes_of_leader(history).size(); }
 
 std::vector<std::string> never_came(const History& history, std::span<const std::string> requested) {
   std::set<std::string, std::less<>> begun;

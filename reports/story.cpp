@@ -16,9 +16,10 @@
 #include "isolation.hpp"
 #include "properties/program_properties.hpp"
 #include "properties/property_list.hpp"
-#include "run/experience.hpp"
+#include "run/deployment_words.hpp"
 #include "run/faults.hpp"
 #include "run/goal_list.hpp"
+#include "run/run_account.hpp"
 #include "words.hpp"
 
 namespace faultline {
@@ -56,13 +57,23 @@ std::string stop_text(const ReportInput& input) {
 
 std::string valid_sentence(const ReportInput& input) {
   if (has_no_clients(input)) return "No invariant was violated.";
-  const Coverage c = coverage(*input.history);
-  std::string text = "No violation in " + counted(c.operations, "operation");
+  const RunAccount account = run_account(*input.history);
+  const auto has_struck = [](const FaultAccount& fault) {
+    return !fault.band.is_idle && fault.band.kind != FaultKind::mark && fault.band.kind != FaultKind::load;
+  };
+  const auto faults = static_cast<std::uint64_t>(std::ranges::count_if(account.faults, has_struck));
+  std::string text = "No wrong answer in " + counted(input.history->operation_count(), "operation");
   if (input.verdict->keys > 1) text += " on " + counted(input.verdict->keys, "key");
-  if (c.open > 0) text += "; " + counted(c.open, "has", "have") + " an unknown outcome";
-  if (c.under_fault > 0) text += "; " + percent(c.under_fault, c.operations) + " ran under a fault";
-  const std::vector<Outage> silent = input.run || c.under_fault > 0 ? outages(*input.history) : std::vector<Outage>();
-  return text + "." + (silent.empty() ? "" : " " + silent.front().sentence());
+  if (faults > 0) text += ", under " + counted(faults, "fault");
+  text += ".";
+  if (const std::string of_cluster = is_deployment(input) ? deployment_sentence(input) : ""; !of_cluster.empty())
+    return of_cluster + " " + text;
+  // Without faults, the pauses in a recorded history may have any reason.
+  if (account.outages.empty() || (!input.run && account.faults.empty())) return text;
+  std::string outage = account.outages.front().sentence();
+  if (account.outages.size() == 1) return text + " " + outage;
+  outage[0] = 'n';
+  return text + " In the longest outage, " + outage;
 }
 
 std::string unknown_sentence(const ReportInput& input) {
@@ -90,7 +101,7 @@ std::string judged_sentence(const ReportInput& input) {
   if (std::string unmet = unmet_sentence(input); !unmet.empty()) return unmet;
   if (const auto open = undecided_properties(input); !open.empty() && input.verdict->kind == VerdictKind::valid) {
     const Property& first = open.front();
-    return fmt::format("No violation was found, but “{}” was not shown: {}.", outside(first.claim),
+    return fmt::format("There is no finding, but “{}” was not tested: {}.", outside(first.claim),
                        without_full_stop(spoken(first.doubt.empty() ? first.lack : first.doubt)));
   }
   return input.verdict->kind == VerdictKind::valid ? valid_sentence(input) : unknown_sentence(input);
@@ -106,10 +117,10 @@ std::string interrupted_sentence(const ReportInput& input) {
   if (!input.verdict) return text + "not checked.";
   if (is_invalid(input) && property(input) == "linearizability")
     return text + "not linearizable. " + invalid_sentence(input);
-  if (is_wrong(input)) return text + "a violation. " + invalid_sentence(input);
+  if (is_wrong(input)) return text + "a finding. " + invalid_sentence(input);
   if (is_empty(input)) return text + "nothing to check.";
-  if (untested(*input.verdict)) return text + "undecided. " + spoken(input.verdict->reason);
-  return text + (input.verdict->kind == VerdictKind::valid ? "no violation so far." : "undecided.");
+  if (untested(*input.verdict)) return text + "no verdict. " + spoken(input.verdict->reason);
+  return text + (input.verdict->kind == VerdictKind::valid ? "no wrong answer so far." : "no verdict.");
 }
 
 // "Linearizable", "Not snapshot isolation"
@@ -254,8 +265,8 @@ std::string caveat(const ReportInput& input) {
   if (!is_wrong(input) || leading_node_finding(input) != nullptr) return {};
   if (!input.expected.empty()) return "Expected by theory: " + spoken(input.expected) + ".";
   if (!input.run || (input.run->reads != "serializable" && input.run->reads != "local")) return {};
-  return "Reads were " + input.run->reads +
-         ", so they may return old data: a stale read is documented behaviour here, not a bug.";
+  return fmt::format("With --reads {}, a node answers from its own state, without asking a majority.",
+                     input.run->reads);
 }
 
 std::vector<Exercised> counters(const ReportInput& input) {
@@ -443,7 +454,7 @@ std::string headline(const ReportInput& input) {
   if (broke(input)) return mark + "Harness error";
   if (unchecked(input)) return mark + (input.ending == Ending::not_checked_yet ? "Not checked yet" : "Not checked");
   switch (effective_verdict(input)) {
-    case VerdictKind::valid: return mark + promise(input, true);
+    case VerdictKind::valid: return mark + (is_deployment(input) ? deployment_headline(input) : promise(input, true));
     case VerdictKind::unknown: return mark + (input.ending == Ending::interrupted ? "Interrupted" : "Unknown");
     case VerdictKind::invalid:
       if (const Finding* finding = leading_node_finding(input)) return node_headline(*finding);

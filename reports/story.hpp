@@ -43,7 +43,7 @@ std::string consistency_claim(const ReportInput& input);
 std::vector<std::string> excused_failures(const History& history);
 // Their causes, each once and with its excuse. They name no node, so the runs of a campaign can be compared.
 std::vector<std::string> excused_causes(const History& history);
-// Why a violation may be no bug; else empty.
+// The theory or the option that explains a violation; else empty.
 std::string caveat(const ReportInput& input);
 // How often the run reached situations that some bugs need, zeros included. Empty for most models.
 std::vector<Exercised> counters(const ReportInput& input);

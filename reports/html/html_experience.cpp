@@ -4,6 +4,7 @@
 #include "html_parts.hpp"
 #include "run/experience.hpp"
 #include "run/faults.hpp"
+#include "run/run_account.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {
@@ -51,7 +52,8 @@ std::string duration_of(const History& history, const FaultBand& band) {
 void write_experience(HtmlWriter& html, const ReportInput& input) {
   const History& history = *input.history;
   std::vector<TextRow> silent, members, faults, slow, errors;
-  for (const Outage& outage : outages(history)) silent.push_back({outage.sentence(), moment_text(input, outage.from)});
+  for (const Outage& outage : run_account(history).outages)
+    silent.push_back({outage.sentence(), moment_text(input, outage.from)});
   // Under a nemesis, the faults say which node was away.
   if (input.run && input.run->nemesis.empty()) {
     for (const auto& [node, own] : outages_by_node(history)) {

@@ -7,6 +7,7 @@
 #include "run/experience.hpp"
 #include "run/faults.hpp"
 #include "run/member_notes.hpp"
+#include "run/run_account.hpp"
 #include "time_axis.hpp"
 #include "words.hpp"
 
@@ -88,7 +89,7 @@ std::vector<MemberLane> member_lanes(const History& history, Instant end) {
       commands.spans.push_back(
           {fault.start.invoked_at, fault.stop.invoked_at, LaneSpan::Look::command, show_key(fault.asked)});
   }
-  for (const Outage& outage : outages(history)) {
+  for (const Outage& outage : run_account(history).outages) {
     if (!outage.of_reads)
       writes.spans.push_back({outage.from, outage.from + outage.lasted, LaneSpan::Look::outage, "outage"});
   }

@@ -9,6 +9,7 @@
 
 #include "run/experience.hpp"
 #include "run/faults.hpp"
+#include "run/run_account.hpp"
 #include "story.hpp"
 #include "time_axis.hpp"
 #include "timeline_svg.hpp"
@@ -217,7 +218,7 @@ class Overview {
   void draw_outages(HtmlWriter& html, double top) const {
     constexpr double room = 130;
     std::vector<double> middles;
-    for (const Outage& outage : outages(history_)) {
+    for (const Outage& outage : run_account(history_).outages) {
       const double from = x(outage.from.time_since_epoch().count()),
                    to = x((outage.from + outage.lasted).time_since_epoch().count());
       const double middle = std::min((from + to) / 2, right() - room / 2);

@@ -29,7 +29,7 @@ constexpr auto usual_claims = std::to_array<PropertyWord>({
     {"raft", "Terms only rise, with one leader each"},
     {"messages", "Messages keep Raft's rules"},
     {"assertions", "The system's own checks pass"},
-    {"episodes", "The episodes reach their audits"},
+    {"episodes", "The fault sequences are played to the end"},
     {"faults", "The faults take effect"},
     {"operations", "The clients get answers"},
     {"observation", "The whole system is observed"},

@@ -25,7 +25,8 @@ PropertyMark mark_of(const Property& property) {
 
 // "92 of 93 times; slowest 900 ms"
 std::string property_evidence(const Property& property) {
-  if (property.id == "outage") return "longest " + to_text(property.slowest);
+  if (property.id == "outage")
+    return "longest " + to_text(property.slowest) + (property.evidence.empty() ? "" : "; " + spoken(property.evidence));
   std::string text;
   if (!property.unit.empty()) {
     text = counted(std::max(property.count, property.attempts), outside(property.unit));
@@ -34,7 +35,7 @@ std::string property_evidence(const Property& property) {
   if (!property.evidence.empty()) text += (text.empty() ? "" : " ") + spoken(property.evidence);
   if (property.slowest > Duration()) text += "; slowest " + to_text(property.slowest);
   const bool counts_waits = property.id == "failover" || property.id == "recovery";
-  if (counts_waits && property.count < property.attempts) text += "; the other waits were cut short";
+  if (counts_waits && property.count < property.attempts) text += "; the others were cut short or excused";
   return text;
 }
 
@@ -43,7 +44,7 @@ std::vector<std::string> property_gaps(std::vector<TestGoal> gaps) {
   std::ranges::stable_partition(gaps, &TestGoal::makes_unknown);
   std::vector<std::string> lines;
   for (const TestGoal& gap : std::span(gaps).first(std::min(gaps.size(), most_gaps)))
-    lines.push_back("not tested: " + gap_text(gap));
+    lines.push_back(std::string(not_tested_label) + gap_text(gap));
   if (gaps.size() > most_gaps)
     lines.push_back(fmt::format("and {} more, under `tested` in the JSON", gaps.size() - most_gaps));
   return lines;
@@ -55,15 +56,15 @@ std::vector<std::string> property_details(const Property& property) {
   std::vector<std::string> lines;
   if (!property.findings.empty()) {
     const std::set<std::string> distinct(property.findings.begin(), property.findings.end());
-    lines.push_back("broken: " + outside(fmt::to_string(fmt::join(distinct, ", ")), 500));
+    lines.push_back("finding: " + outside(fmt::to_string(fmt::join(distinct, ", ")), 500));
     const bool has_evidence_against = property.count == 0 && property.unit.empty() && !property.evidence.empty();
     if (has_evidence_against) lines.back() += "; " + spoken(property.evidence);
   } else if (!property.doubt.empty()) {
-    lines.push_back("undecided: " + spoken(property.doubt));
+    lines.push_back(std::string(not_tested_label) + spoken(property.doubt));
   } else if (property.count > 0) {
     lines.push_back(property_evidence(property));
   } else if (!property.lack.empty() && property.gaps.empty()) {
-    lines.push_back("not tested: " + spoken(property.lack));
+    lines.push_back(std::string(not_tested_label) + spoken(property.lack));
   }
   if (is_of_program(property) && property.state() != Property::State::not_tested)
     lines.back() += fmt::format("; {}", program_basis);
@@ -71,7 +72,7 @@ std::vector<std::string> property_details(const Property& property) {
   if (has_unshown_outage && property.slowest > Duration() && !lines.empty())
     lines.back() += "; " + property_evidence(property);
   if (property.doubt.empty()) std::ranges::move(property_gaps(property.gaps), std::back_inserter(lines));
-  for (const std::string& excuse : property.excused) lines.push_back("excused: " + excuse);
+  for (const std::string& excuse : property.excused) lines.push_back(std::string(excused_label) + excuse);
   return lines;
 }
 
@@ -89,7 +90,7 @@ std::string properties_for_terminal(const std::vector<Property>& properties) {
 
 std::string properties_for_markdown(const std::vector<Property>& properties) {
   if (properties.empty()) return {};
-  std::string table = "| | property | evidence |\n|---|---|---|\n";
+  std::string table = "| | check | evidence |\n|---|---|---|\n";
   for (const Property& property : properties) {
     const std::string details = fmt::to_string(fmt::join(property_details(property), " · "));
     table += fmt::format("| {} | {} | {} |\n", mark_of(property).glyph, prose(outside(property.claim)),

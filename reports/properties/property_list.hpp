@@ -15,6 +15,7 @@ std::vector<Property> run_properties(const ReportInput& input);
 // The properties that make a result without findings unknown, of any input. It does not read the operations.
 std::vector<Property> undecided_properties(const ReportInput& input);
 
+inline constexpr std::string_view not_tested_label = "not tested: ", excused_label = "not a finding: ";
 // What stands beside its claim, line by line: the findings, the evidence, what was not tested, and what was excused.
 std::vector<std::string> property_details(const Property& property);
 

@@ -10,6 +10,7 @@
 
 #include <faultline/time.hpp>
 
+#include "history/faults/leaders.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {
@@ -108,9 +109,20 @@ FaultBand band_of(const FaultRecord& fault) {
     if (undone.is_string()) band.undone = outside(undone.as_text(), 400);
   }
   band.has_undone_entries = fault.count("undone_entries") > 0;
+  band.undone_at = fault.stop.is_complete() ? fault.stop.completed : fault.stop.invoked;
   // Only the end of a crash point tells that it was reached.
   if (fault.kind == FaultKind::crash_point && band.to != none) band.applied = band.to;
   return band;
+}
+
+// "n1, n2 and n3"
+std::string node_names(const std::set<std::string>& nodes) {
+  std::string text;
+  for (const std::string& node : nodes) {
+    if (node != *nodes.begin()) text += node == *nodes.rbegin() ? " and " : ", ";
+    text += outside(node, 80);
+  }
+  return cut(text);
 }
 
 std::string ending_word(const FaultBand& band) {
@@ -128,6 +140,8 @@ std::vector<FaultBand> fault_bands(const History& history) {
   for (const FaultRecord& fault : fault_records(history)) {
     if (fault.start.error.empty() || fault.works_while_starting()) bands.push_back(band_of(fault));
   }
+  const std::vector<Leadership> leaders = bands.empty() ? std::vector<Leadership>() : sampled_leaderships(history);
+  for (FaultBand& band : bands) band.hits_leader |= band.affected.contains(leader_at(leaders, history.time(band.from)));
   // One server leads nobody.
   std::set<std::string> nodes;
   for (OperationIndex o = 0;
@@ -202,15 +216,22 @@ std::string FaultBand::label() const {
   return (kind == FaultKind::packet ? "packet fault" : name()) + nodes + (amount.empty() ? "" : ", " + amount);
 }
 
+std::string FaultBand::end_in_words() const {
+  if (kind == FaultKind::mark) return "the end of “" + target + "”";
+  if (kind == FaultKind::partition) return "the partition was healed";
+  const bool is_stop = kind == FaultKind::kill || kind == FaultKind::pause;
+  if (!is_stop || affected.empty()) return "the end of " + label();
+  return node_names(affected) + (affected.size() > 1 ? " were " : " was ") +
+         (kind == FaultKind::kill ? "restarted" : "resumed");
+}
+
 std::string FaultBand::in_words() const {
   if (kind == FaultKind::mark) return "“" + target + "”";
   if (kind == FaultKind::partition && (affected.empty() || target.find('|') == std::string::npos))
     return "some links were cut";
   if (kind_name == "gate") return "a test took control of the messages";
-  std::string who = hits_leader && affected.size() == 1 ? "the leader " : "";
-  for (const std::string& node : affected)
-    who += (node == *affected.begin() ? "" : node == *affected.rbegin() ? " and " : ", ") + outside(node, 80);
-  who = affected.empty() ? "a node" : cut(who);
+  const char* const role = hits_leader && affected.size() == 1 ? "the leader " : "";
+  const std::string who = affected.empty() ? "a node" : role + node_names(affected);
   if (is_idle) return "a crash point was set on " + who + ", and never reached";
   if (cuts_power) return who + " lost power";
   if (kind == FaultKind::crash_point) return who + " crashed";

@@ -26,12 +26,14 @@ struct FaultBand {
   bool is_inbound = false;          // it hits only links into the affected nodes
   std::string undone = {};          // the last file calls that its power loss undid, escaped
   bool has_undone_entries = false;  // it undid the creation, renaming or removal of a file
+  EventIndex undone_at = none;      // by then its end had taken effect
 
   [[nodiscard]] std::string name() const {
     return cuts_power && !is_idle ? "power loss" : action.empty() ? kind_name : action;
   }
-  [[nodiscard]] std::string label() const;     // "power loss n1, 2 pages lost"
-  [[nodiscard]] std::string in_words() const;  // "the leader n1 lost power"
+  [[nodiscard]] std::string label() const;         // "power loss n1, 2 pages lost"
+  [[nodiscard]] std::string in_words() const;      // "the leader n1 lost power"
+  [[nodiscard]] std::string end_in_words() const;  // "n1 was restarted"
   [[nodiscard]] bool may_lose_data() const {
     return kind == FaultKind::kill || (kind == FaultKind::crash_point && !is_idle) || kind == FaultKind::wipe ||
            kind == FaultKind::truncate;

@@ -119,7 +119,7 @@ std::string unmet_sentence(const ReportInput& input) {
   if (!named.front().sentence.empty() || !model_goal(input).is_met()) return named.front().sentence;
   std::vector<std::string> gaps;
   std::ranges::transform(named, std::back_inserter(gaps), gap_text);
-  return fmt::format("No violation was found, but this was not tested: {}.", fmt::join(gaps, "; "));
+  return fmt::format("There is no finding, but this was not tested: {}.", fmt::join(gaps, "; "));
 }
 
 std::vector<std::string> gap_lines(const ReportInput& input) {

@@ -12,9 +12,9 @@
 #include <faultline/raft_invariants.hpp>
 #include <faultline/text.hpp>
 
-#include "experience.hpp"
 #include "faults.hpp"
 #include "member_notes.hpp"
+#include "run_account.hpp"
 #include "words.hpp"
 
 namespace faultline {

@@ -8,9 +8,9 @@
 
 #include "facts.hpp"
 #include "json_writer.hpp"
-#include "run/experience.hpp"
 #include "run/faults.hpp"
 #include "run/node_state.hpp"
+#include "run/run_account.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
@@ -21,7 +21,7 @@ using namespace reports;
 namespace {
 
 constexpr std::size_t most = 10'000;  // entries of one list
-constexpr std::size_t most_findings = 100;
+constexpr std::size_t most_findings = 100, most_outages = 100;
 
 void write_facts_list(JsonWriter& json, std::string_view name, const std::vector<Fact>& facts) {
   json.key(name).open_list();
@@ -151,7 +151,8 @@ std::string render_report_json(const ReportInput& input) {
   write_operations(json, *input.history);
   write_bands(json, *input.history);
   json.key("outages").open_list();
-  for (const Outage& outage : outages(*input.history)) {
+  const std::vector<Outage> outages = run_account(*input.history).outages;
+  for (const Outage& outage : std::span(outages).first(std::min(outages.size(), most_outages))) {
     json.open_object(true)
         .key("of")
         .string(outage.of_reads ? "reads" : "writes")

@@ -2,6 +2,7 @@
 // cursor: controls are spelled out before they get here.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -9,7 +10,9 @@
 
 #include "history/base/phrases.hpp"
 #include "isolation.hpp"
+#include "properties/check_summary.hpp"
 #include "properties/property_list.hpp"
+#include "run/deployment_words.hpp"
 #include "run/experience.hpp"
 #include "run/goal_list.hpp"
 #include "story.hpp"
@@ -54,6 +57,7 @@ std::string with_seed(std::string text, const ReportInput& input) {
 
 // What follows the verdict on its line when there is no finding to name.
 std::string about(const ReportInput& input) {
+  if (is_deployment(input)) return with_seed("", input);
   std::string text;
   if (input.verdict && input.verdict->keys > 1) text += "  " + counted(input.verdict->keys, "key");
   if (input.run) text += "  " + outside(input.run->workload);
@@ -90,6 +94,13 @@ std::string cause_lines(const Finding& finding, const Painter& paint) {
   return text;
 }
 
+// What a deployment's command did to the cluster. Its row also has the releases before and after.
+std::string effect_of(const ReportInput& input) {
+  const auto row = std::ranges::find(input.properties, "effect", &Property::id);
+  if (row != input.properties.end()) return row->count > 0 ? outside(row->evidence, 1000) : "";
+  return input.run && input.run->versions.contains("effect") ? outside(input.run->versions.at("effect"), 1000) : "";
+}
+
 }  // namespace
 
 std::string render_terminal(const ReportInput& input, const TerminalStyle& style) {
@@ -97,7 +108,8 @@ std::string render_terminal(const ReportInput& input, const TerminalStyle& style
   const std::vector<Finding> found =
       effective_verdict(input) == VerdictKind::invalid ? findings(input) : std::vector<Finding>();
   std::string text = paint.bold(headline(input)) + (found.empty() ? about(input) : about(found.front(), input)) + "\n";
-  text += contradiction(input) + "\n";
+  const std::string sentence = contradiction(input);
+  text += sentence + "\n";
   const std::vector<Property> properties = run_properties(input);
   for (const std::string& gap : gap_lines_without_properties(input))
     text += paint.dim("not tested:") + " " + gap + "\n";
@@ -108,7 +120,6 @@ std::string render_terminal(const ReportInput& input, const TerminalStyle& style
             cause_lines(found[i], paint);
   }
   if (found.size() > max_blocks) text += fmt::format("and {} more\n", found.size() - max_blocks);
-  text += properties_for_terminal(properties);
   if (const Isolation* isolation = isolation_of(input); isolation != nullptr && !untested(*input.verdict)) {
     for (const std::string state : {"holds", "broken", "undecided"}) {
       const std::string names = levels_text(*isolation, state);
@@ -128,12 +139,12 @@ std::string render_terminal(const ReportInput& input, const TerminalStyle& style
           paint.dim("when:") + " " + when + (finding->fault_before.empty() ? "" : ", " + finding->fault_before) + "\n";
     text += paint.dim("history:") + " " + history_words(input) + "\n";
   }
+  text += style.verbose ? properties_for_terminal(properties) : checks_for_terminal(properties, sentence);
   if (properties.empty()) {
-    for (const std::string& sentence : excused_failures(*input.history))
-      text += paint.dim("excused:") + " " + sentence + "\n";
+    for (const std::string& excuse : excused_failures(*input.history)) text += paint.dim(excused_label) + excuse + "\n";
   }
-  if (properties.empty() && input.run && input.run->versions.contains("effect"))
-    text += paint.dim("effect:") + " " + outside(input.run->versions.at("effect"), 1000) + "\n";
+  if (const std::string effect = effect_of(input); !effect.empty() && (properties.empty() || !style.verbose))
+    text += paint.dim("effect:") + " " + effect + "\n";
   text += paint.dim("operations:") + " " + outcomes_text(*input.history) + "\n";
   for (const std::string name : {"messages per operation", "stable latencies", "inferred status", "warning"}) {
     if (input.run && input.run->versions.contains(name))

@@ -27,7 +27,7 @@ const answers = {
   harness: [/n2 did not become ready within 30 s/, /address already in use/],
   vacuous: [/partition dropped no packet/],
   unknown: [/time limit/],
-  outage: [/No violation in/, /No write succeeded for 2.1 s after n1 was cut off/, /into the run/],
+  outage: [/No wrong answer in/, /No write succeeded for 2.1 s after n1 was cut off/, /into the run/],
   'sized-100000': [/no operation ever wrote -1/, /into the run/],
   hunt: [/1 new, 1 matching a known issue/, /the leader is paused/, /fixed in 3.4.25/],
   campaign: [/new/, /[Kk]nown failures/, /1 earlier failure was not seen/, /intermittent/, /since 2026-11-18/],

@@ -138,7 +138,7 @@ TEST(NodeFindings, EveryFormatReportsEachClassThoughTheHistoryIsValid) {
 TEST(NodeFindings, AnExcusedExitIsReportedAndLeavesTheRunValid) {
   const samples::Sample sample = samples::failed_node("excused");
   EXPECT_EQ(exit_code(sample.input), 0);
-  EXPECT_NE(render_terminal(sample.input, {}).find("excused: n2 exited 1 time; its disk was made to fail"),
+  EXPECT_NE(render_terminal(sample.input, {}).find("not a finding: n2 exited 1 time; its disk was made to fail"),
             std::string::npos);
 }
 

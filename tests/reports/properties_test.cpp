@@ -27,11 +27,38 @@ samples::Sample run_with_property(const Property& property, const char* node = "
 TEST(Properties, EveryFormatOfARunHasTheClaimAndItsEvidence) {
   const samples::Sample run = run_with_property(failover_met(7));
   EXPECT_EQ(exit_code(run.input), 0);
-  for (const std::string& text : {render_terminal(run.input, {}), render_markdown(run.input), render_html(run.input),
-                                  render_junit(run.input), render_verdict_json(run.input)}) {
+  for (const std::string& text : {render_terminal(run.input, {.verbose = true}), render_markdown(run.input),
+                                  render_html(run.input), render_junit(run.input), render_verdict_json(run.input)}) {
     for (const char* words : {"Operations are linearizable", "A majority fails over", "7 of 7 times", "n2 exited"})
       EXPECT_NE(text.find(words), std::string::npos) << words << " in " << text.substr(0, 40);
   }
+}
+
+TEST(Properties, TheTerminalCountsWhatPassedAndNamesWhatWasNotTested) {
+  const std::string passed = render_terminal(run_with_property(failover_met(7)).input, {});
+  EXPECT_NE(passed.find("checks passed; --verbose lists them"), std::string::npos) << passed;
+  EXPECT_EQ(passed.find("A majority fails over"), std::string::npos) << passed;
+  const std::string untested = render_terminal(run_with_property(failover_met(0)).input, {});
+  EXPECT_NE(untested.find("– A majority fails over  not tested: no leader was lost"), std::string::npos) << untested;
+}
+
+TEST(Properties, TheTerminalGivesTheReasonOfAnUnknownResultOnce) {
+  Property property = failover_met(0);
+  property.is_required = true;
+  const std::string text = render_terminal(run_with_property(property).input, {});
+  ASSERT_NE(text.find("no leader was lost"), std::string::npos) << text;
+  EXPECT_EQ(text.find("no leader was lost"), text.rfind("no leader was lost")) << text;
+}
+
+TEST(Properties, ADeploymentThatPassedSaysOnlyWhatWasTested) {
+  samples::Sample run = run_with_property({.id = "command", .claim = "The command succeeds", .count = 1});
+  run.input.properties.push_back({.id = "voters", .count = 1, .evidence = "3 of 3 voters"});
+  run.input.properties.push_back({.id = "replicas", .lack = "they were not compared"});
+  run.input.properties.push_back(
+      {.id = "outage", .slowest = std::chrono::milliseconds(207), .lack = "it has no limit"});
+  EXPECT_EQ(headline(run.input), "✓ The cluster survived the command");
+  EXPECT_TRUE(contradiction(run.input).starts_with("3 of 3 voters; longest outage 207 ms. No wrong answer"))
+      << contradiction(run.input);
 }
 
 TEST(Properties, OneWithoutEvidenceMakesARunUnknownOnlyIfItIsRequired) {
@@ -45,7 +72,7 @@ TEST(Properties, OneWithoutEvidenceMakesARunUnknownOnlyIfItIsRequired) {
 
 TEST(Properties, AFindingBreaksItsPropertyWhateverTheEvidence) {
   const Property crashes{.id = "crashes", .claim = "No node crashes", .count = 3};
-  EXPECT_NE(render_terminal(run_with_property(crashes, "crashed").input, {}).find("✗ No node crashes"),
+  EXPECT_NE(render_terminal(run_with_property(crashes, "crashed").input, {.verbose = true}).find("✗ No node crashes"),
             std::string::npos);
 }
 

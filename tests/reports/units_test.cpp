@@ -3,8 +3,8 @@
 #include "reports/html/palette.hpp"
 #include "reports/pictures/time_axis.hpp"
 #include "reports/pictures/timeline.hpp"
-#include "reports/run/experience.hpp"
 #include "reports/run/faults.hpp"
+#include "reports/run/run_account.hpp"
 #include "reports/story.hpp"
 #include "reports/words.hpp"
 #include "samples.hpp"
@@ -353,7 +353,7 @@ TEST(Outages, OneThatBeganBeforeAFaultIsNotSaidToFollowIt) {
     add(0, EventType::invoke, 0, "write", 1);
     add(killed_ms, EventType::info, nemesis_process, "start-kill", kill("n1"));
     add(3000, EventType::ok, 0, "write", 1);
-    return outages(h).at(0).sentence();
+    return run_account(h).outages.at(0).sentence();
   };
   EXPECT_EQ(told(20), "No write succeeded for 3 s after n1 was killed.");
   EXPECT_EQ(told(1000), "No write succeeded for 3 s; meanwhile n1 was killed.");
@@ -381,13 +381,13 @@ History writes_that_fail(int failures, int apart, int last_ms) {
 }
 
 TEST(Outages, EndWhereTheClientsStopAsking) {
-  const std::vector<Outage> found = outages(writes_that_fail(81, 10, 27'800));
+  const std::vector<Outage> found = run_account(writes_that_fail(81, 10, 27'800)).outages;
   ASSERT_EQ(found.size(), 1U);
   EXPECT_EQ(found[0].lasted, std::chrono::milliseconds(801));
 }
 
 TEST(Outages, LastWhileClientsBackOffBetweenAttempts) {
-  const std::vector<Outage> found = outages(writes_that_fail(10, 900, 10'000));
+  const std::vector<Outage> found = run_account(writes_that_fail(10, 900, 10'000)).outages;
   ASSERT_EQ(found.size(), 1U);
   EXPECT_EQ(found[0].lasted, std::chrono::milliseconds(9001));
 }

@@ -68,7 +68,7 @@ class HandRaft(Rows):
         self.sh('test ! -e struck')
 
     def test_a_replacement_passes_and_a_lost_voter_fails_and_leaves_none_to_spare(self) -> None:
-        self.expect(f"{RUN} --cluster -- sh -ec 'sh node add 4; sh node promote 4; sh node remove 3'", 0, 'n3 was removed.* 3 of 3 voters')
+        self.expect(f"{RUN} --cluster -- sh -ec 'sh node add 4; sh node promote 4; sh node remove 3'", 0, '3 of 3 voters.* effect: .*n3 was removed')
         self.expect(f'{RUN} --cluster -- sh node remove 4', 1, '3 → 2: n4 was removed')
         self.write('own.toml', 'actions.a.run = "touch struck"')
         self.expect(ACT, 2, 'no voter to spare')
@@ -100,7 +100,7 @@ class HandRaft(Rows):
         self.write('system.toml', f'[node]\n{status}\n[client]\nrun = ["python3", "client.py", "{{client}}"]\nreconnects = true')
         self.sh('for n in 1 2 3; do sh node stop $n; sh node start $n --leader-only=true; done')
         run = f'{RUN} --concurrency 3 --recovers-within 15s'
-        self.expect(f'{run} --allow-no-effect -- true', 0, '3 of 3 voters.* all read back.* ✓ Members agree')
+        self.expect(f'{run} --allow-no-effect -- true', 0, '3 of 3 voters; none of .* was lost; the members agree')
         self.expect(f'{run} -- sh node stop 2', 1, 'Did not recover n2')
 
     def test_members_that_it_cannot_see_well_are_not_said_to_be_sound(self) -> None:

@@ -259,9 +259,14 @@ Duty FaultState::duty() const {
   if (2 * damaged_.size() >= nodes_.size()) return {.excuse = "too many nodes have damaged files"};
   if (std::ranges::all_of(active_, std::bind_front(&FaultState::is_completed_upgrade, this)) && down_.empty())
     return {Duty::Kind::recovery, nodes_, limits_.recovery, clocks_right_at_, true};
-  if (may_lack_failover_) return {.excuse = "a clock fault or an action may still have an effect"};
   Duty duty{Duty::Kind::failover, untouched_majority(), failover_limit(), {}, limits_.failover.has_value()};
   if (duty.nodes.empty()) return {.excuse = "the faults in force leave no majority untouched"};
+  // A failover that takes place all the same is evidence.
+  if (may_lack_failover_) {
+    duty.is_promised = false;
+    duty.excuse = "a clock fault or an action may still have an effect";
+    return duty;
+  }
   duty.is_limit_assumed = is_failover_limit_assumed_;
   if (!duty.is_promised) duty.excuse = "fails-over-within is not set";
   for (const auto& [node, grace] : graces_) {

@@ -60,6 +60,8 @@ ServiceWatch::Serving ServiceWatch::first_serving(Availability::Level level) con
 void ServiceWatch::see(const Event& event) {
   advance(event.time);
   if (event.process == nemesis_process) {
+    // The clients stop there. A request that still hangs afterwards does not show that the cluster serves no other.
+    if (event.f == "heal-all" && outage_) end(*outage_, now_);
     if (faults_.see_note(event)) update_duty();
   } else if (event.type == EventType::invoke) {
     see_invocation(event);
@@ -70,6 +72,7 @@ void ServiceWatch::see(const Event& event) {
 
 void ServiceWatch::see_nodes(const std::vector<NodeSample>& samples, Instant now) {
   advance(now);
+  const std::string former_leader = leader_;
   std::optional<std::int64_t> highest_term;
   for (const NodeSample& sample : samples) {
     if (faults_.see_process(sample.name, sample.is_up, now_)) update_duty();
@@ -79,6 +82,7 @@ void ServiceWatch::see_nodes(const std::vector<NodeSample>& samples, Instant now
     highest_term = sample.status->term;
     leader_ = sample.name;
   }
+  if (!former_leader.empty() && leader_ != former_leader) note_uncounted_change_of_leader();
   note_failover();
   if (options_.has_exact_positions && duty_->kind == Duty::Kind::recovery) see_positions(samples);
 }
@@ -229,6 +233,19 @@ void ServiceWatch::note_failover() {
   awaits_first_write_ = false;
 }
 
+// If the run has no failover in the end, its result gives this reason.
+void ServiceWatch::note_uncounted_change_of_leader() {
+  if (duty_->kind == Duty::Kind::failover || !options_.limits.failover) return;
+  if (std::exchange(has_noted_uncounted_change_, true)) return;
+  const bool is_healed = duty_->kind == Duty::Kind::recovery;
+  notes_.push_back({.kind = SystemEvent::Kind::expectation,
+                    .time = now_,
+                    .what = "failover",
+                    .line = "a new leader",
+                    .detail = is_healed ? "no fault was in force when the new leader was seen" : duty_->excuse,
+                    .result = WaitResult::not_owed});
+}
+
 void ServiceWatch::end(Wait& wait, Instant time) {
   wait.ended = std::min(wait.ended, time);
   conclude(wait);
@@ -288,7 +305,7 @@ void ServiceWatch::end_step(WaitResult result, std::string detail) {
                     .time = step_.since,
                     .what = step_words_.property,
                     .line = step_words_.text,
-                    .waited = step_.waited(now_),
+                    .waited = std::min(now_, step_.ended) - step_.since,
                     .detail = std::move(detail),
                     .result = result,
                     .limit = step_words_.limit});

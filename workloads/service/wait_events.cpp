@@ -23,9 +23,9 @@ const char* property_at_stake(const Expectation& expectation) {
   return expectation.duty->kind == Duty::Kind::failover ? "failover" : "recovery";
 }
 
-// As the clients saw it, with the time of grace.
+// As the clients saw it, with the time that does not count against the limit.
 Duration whole_wait(const Expectation& expectation, Instant now) {
-  return std::max(std::min(now, expectation.ended) - expectation.since - expectation.lost, Duration());
+  return std::max(std::min(now, expectation.ended) - expectation.since, Duration());
 }
 
 SystemEvent as_missing_failover(SystemEvent event, const Expectation& expectation) {
@@ -82,8 +82,8 @@ SystemEvent wait_note(const Expectation& expectation, WaitResult result, Instant
                    .result = result,
                    .limit = expectation.duty->limit};
   if (result == WaitResult::met) {
-    // The time of grace does not count against the limit.
-    if (note.waited > note.limit) note.waited = expectation.waited(now);
+    if (note.waited > note.limit && expectation.lost > Duration())
+      note.detail = fmt::format("Faultline itself did not run for {} of it", to_text(expectation.lost));
     return note;
   }
   note.detail = fmt::format("{} was awaited from {} for {}", note.line, join(note.nodes, ", "), to_text(note.waited));

@@ -34,7 +34,7 @@ SystemEvent NodeWait::note_of_success(const char* property, const char* awaited,
           .time = expectation_.since,
           .what = property,
           .line = awaited,
-          .waited = expectation_.waited(steady_now()),
+          .waited = steady_now() - expectation_.since,
           .result = WaitResult::met,
           .limit = expectation_.duty->limit};
 }

@@ -208,9 +208,8 @@ Property other_data_property() {
           .lack = "a change on all members goes unseen; check your keys in the command"};
 }
 
-Property unlimited_outage_property(Duration longest) {
+Property unlimited_outage_property() {
   Property property = usual_property("outage");
-  property.slowest = longest;
   property.lack = "it has no limit; set --max-outage";
   return property;
 }
@@ -307,7 +306,7 @@ std::vector<Property> deployment_properties(const RunConfig& config, const Deplo
   if (record.after.members.size() > 1 || (names_lacks && record.after.members.empty()))
     list.push_back(same_data_property(record));
   if (record.operated.has_struck) list.push_back(other_data_property());
-  if (record.longest_outage) list.push_back(unlimited_outage_property(*record.longest_outage));
+  if (record.operated.has_struck && !deployment.max_outage) list.push_back(unlimited_outage_property());
   return list;
 }
 

@@ -32,7 +32,6 @@ struct DeploymentRecord {
   EffectEvidence effect = {};
   std::optional<WriteAudit> writes = {};
   Instant first_lost_write = no_time, end = no_time;
-  std::optional<Duration> longest_outage = {};  // only without --max-outage, whose check has a property of its own
   bool has_compared_members = false;
   std::vector<live::Unexamined> unexamined = {};
   std::string why_uncounted = {};  // why no keys were written once

@@ -4,7 +4,6 @@
 
 #include "adapters/platform/system.hpp"
 #include "earlier_divergence.hpp"
-#include "reports/run/experience.hpp"
 
 namespace faultline::runner {
 
@@ -150,11 +149,6 @@ std::vector<SystemEvent> DeploymentRun::conclude(const History& history, Instant
     if (keys_.written_once && interrupts() < 2) record_.writes = keys_.written_once->audit();
     if (record_.writes)
       record_.first_lost_write = Instant(std::max<Duration>(record_.writes->first_lost - run_began, {}));
-  }
-  if (record_.operated.has_struck && !config_.deployment.max_outage) {
-    const std::vector<reports::Outage> outages = reports::outages(history, Duration());
-    const auto longest = std::ranges::find(outages, false, &reports::Outage::of_reads);
-    record_.longest_outage = longest == outages.end() ? Duration() : longest->lasted;
   }
   for (TestGoal& goal : record_.effect.goals) {
     if (record_.was_cut_short && !goal.is_met()) goal.reason = "the run was cut short";

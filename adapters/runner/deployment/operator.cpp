@@ -279,7 +279,7 @@ void Operator::run_command() {
   mark("end");
   TestGoal& goal = record_.goals.emplace_back(required_goal("the command", 1, ran ? "" : ran.error().message));
   goal.count = ran ? 1 : 0;
-  if (!ran) goal.sentence = "No violation was found, but the command failed: " + goal.reason + ".";
+  if (!ran) goal.sentence = "There is no finding, but the command failed: " + goal.reason + ".";
   watch_after_command(ran.ok());
 }
 

@@ -6,6 +6,7 @@
 #include "adapters/maelstrom/figures.hpp"
 #include "fault_goals.hpp"
 #include "history/base/phrases.hpp"
+#include "run_figures.hpp"
 #include "run_info.hpp"
 
 namespace faultline::runner {
@@ -21,7 +22,17 @@ void put_first(std::vector<TestGoal>& goals, const std::vector<TestGoal>& derive
 }  // namespace
 
 void add_fault_evidence(const RunConfig& config, ReportInput& input) {
-  FaultEvidence evidence = fault_evidence(config, *input.history);
+  const reports::RunAccount account = reports::run_account(*input.history);
+  add_figures(input.properties, config, *input.history, account);
+  FaultEvidence evidence = fault_evidence(config, *input.history, account);
+  for (Property& property : input.properties) {
+    if (property.id != "faults") continue;
+    property.count = evidence.effective;
+    property.attempts = evidence.attempted;
+    property.lack = evidence.attempted == 0 ? "none was injected" : "none was seen to have an effect";
+  }
+  // A run that broke is not blamed for what it had no time to test.
+  if (input.ending == Ending::harness_failure) return;
   input.vacuous = std::move(evidence.vacuous);
   input.hardly_answered = std::move(evidence.hardly_answered);
   put_first(input.goals, log_goals(config, *input.run));

@@ -21,10 +21,11 @@ namespace {
 // A fault of the nemesis, as this run's goals count it.
 struct FaultAttempt {
   FaultRecord fault;
-  std::string group;  // the fault group that asks for such a fault
-  std::string error;  // not empty: why it does not count as injected
+  std::string group;      // the fault group that asks for such a fault
+  std::string error;      // not empty: why it does not count as injected
+  bool was_felt = false;  // the run ended before it could count the effect, but the leader or the clients showed one
 
-  [[nodiscard]] bool took_effect() const { return error.empty() && faultline::took_effect(fault); }
+  [[nodiscard]] bool took_effect() const { return error.empty() && (was_felt || faultline::took_effect(fault)); }
   // A partition that the nodes talked past says how they did.
   [[nodiscard]] const Value& bypass() const { return fault.stop.done.get("bypassed"); }
   [[nodiscard]] bool was_bypassed() const { return bypass().is_string(); }
@@ -45,13 +46,26 @@ std::string blockage_by(const FaultRecord& fault, const FaultStep& step, Duratio
   return fmt::format("the {} fault blocked for {}", fault.kind_name, to_text(step.took()));
 }
 
-FaultAttempts fault_attempts(const History& history, Duration time_limit) {
+// Most faults count their effect when they end, such as the packets that a partition has dropped.
+bool is_unmeasured(const FaultRecord& fault) {
+  return !fault.stop.is_complete() || (fault.lasted_until_healing && fault.stop.done.is_null());
+}
+
+bool was_felt(const FaultRecord& fault, const reports::RunAccount& account) {
+  const auto start = [](const reports::FaultAccount& one) { return one.band.from; };
+  const auto own = std::ranges::lower_bound(account.faults, fault.start.invoked, {}, start);
+  return own != account.faults.end() && start(*own) == fault.start.invoked &&
+         (own->has_changed_leader || own->write_outage);
+}
+
+FaultAttempts fault_attempts(const History& history, const reports::RunAccount& account, Duration time_limit) {
   FaultAttempts made;
   for (const FaultRecord& fault : fault_records(history)) {
     const auto resolved = fault_from_value(fault.resolved);
     if (!resolved || !fault.start.is_complete()) continue;
     const Schedule alone{.decisions = {{.when = Duration(), .lasts = {}, .fault = resolved.value()}}};
     FaultAttempt attempt{fault, packages_of(alone).front(), first_line_of(fault.start.error)};
+    attempt.was_felt = is_unmeasured(fault) && was_felt(fault, account);
     const std::string slow_start = blockage_by(fault, fault.start, time_limit);
     const std::string slow_stop = fault.lasted_until_healing ? "" : blockage_by(fault, fault.stop, time_limit);
     if (!slow_start.empty()) made.blockage = slow_start;
@@ -84,7 +98,8 @@ std::string why_in_vain(const Attempts& attempts) {
   const auto injected = std::ranges::find_if(attempts, was_injected);
   if (injected == attempts.end()) return "it could not be injected: " + attempts.front()->error;
   const std::string refusal = first_line_of((*injected)->fault.refusal());
-  return refusal.empty() ? "it had no effect" : "it returned an error: " + refusal;
+  if (!refusal.empty()) return "it returned an error: " + refusal;
+  return is_unmeasured((*injected)->fault) ? "the run ended before its effect was counted" : "it had no effect";
 }
 
 TestGoal goal_of_attempts(std::string name, const Attempts& attempts) {
@@ -283,12 +298,15 @@ std::string why_few_answers(const History& history, const FaultAttempts& made, D
 
 }  // namespace
 
-FaultEvidence fault_evidence(const RunConfig& config, const History& history) {
+FaultEvidence fault_evidence(const RunConfig& config, const History& history, const reports::RunAccount& account) {
   const FaultConfig& faults = config.faults;
-  const FaultAttempts made = fault_attempts(history, config.time_limit);
-  FaultEvidence evidence{.goals = {},
-                         .vacuous = vacuous(history, faults.packages),
-                         .hardly_answered = why_few_answers(history, made, config.time_limit)};
+  const FaultAttempts made = fault_attempts(history, account, config.time_limit);
+  FaultEvidence evidence{
+      .goals = {},
+      .vacuous = vacuous(history, faults.packages),
+      .hardly_answered = why_few_answers(history, made, config.time_limit),
+      .attempted = made.all.size(),
+      .effective = static_cast<std::size_t>(std::ranges::count_if(made.all, &FaultAttempt::took_effect))};
   const auto has_failed = [](const FaultAttempt& attempt) { return !attempt.error.empty(); };
   if (evidence.vacuous.empty() && std::ranges::all_of(made.all, has_failed)) evidence.vacuous = made.blockage;
   if (const auto bypassed = std::ranges::find_if(made.all, &FaultAttempt::was_bypassed);

@@ -51,13 +51,14 @@ std::optional<TestGoal> goal_of_failover(const RunConfig& config, const History&
   if (system.maelstrom && !system.failover_limit) return std::nullopt;
   TestGoal goal{.area = TestGoal::Area::analysis, .name = "failover", .need = TestGoal::Need::listed};
   for (const SystemEvent& wait : system_events(history, SystemEvent::Kind::expectation)) {
-    if (wait.what != "failover") continue;
-    if (wait.result == WaitResult::not_owed)
-      return goal_with_count(
-          goal.area, "failover", 0,
-          fmt::format(
-              "{} were a connected majority, but served no write for {}; set fails-over-within to make that a finding",
-              join(wait.nodes, ", "), to_text(wait.waited)));
+    if (wait.what != "failover" || wait.nodes.empty()) continue;
+    if (wait.result == WaitResult::not_owed) {
+      const char* const remedy = system.failover_limit ? "a clock fault or an action had suspended the limit"
+                                                       : "set fails-over-within to make that a finding";
+      return goal_with_count(goal.area, "failover", 0,
+                             fmt::format("{} were a connected majority, but served no write for {}; {}",
+                                         join(wait.nodes, ", "), to_text(wait.waited), remedy));
+    }
     if (wait.result == WaitResult::met && system.failover_limit) goal.attempts = ++goal.count;
   }
   if (!system.failover_limit && !system.server_flags.empty())

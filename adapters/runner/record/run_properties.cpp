@@ -1,7 +1,6 @@
 #include "run_properties.hpp"
 
 #include <faultline/analyses.hpp>
-#include <faultline/effects.hpp>
 
 #include <fmt/format.h>
 
@@ -11,6 +10,7 @@
 #include "history/faults/inferred_status.hpp"
 #include "nemesis/episodes/situations.hpp"
 #include "reports/causes/broken_rules.hpp"
+#include "run_figures.hpp"
 #include "workloads/proposed.hpp"
 #include "workloads/service/requests.hpp"
 
@@ -31,8 +31,7 @@ std::string blindness_of(const RunConfig& config) {
 }
 
 Property stated_failover(const RunConfig& config) {
-  Property property =
-      stated("failover", "time", "no leader was seen to be replaced; kill or partition it for longer than an election");
+  Property property = stated("failover", "time", no_failover_seen);
   if (const auto limit = config.system.failover_limit) {
     property.claim = "A majority fails over within " + to_text(*limit);
   } else {
@@ -90,8 +89,8 @@ std::vector<Property> stated_properties(const RunConfig& config, const ProbeReco
   if (system.description && !system.description->checks.empty())
     list.push_back(stated("assertions", "command", record.why_unchecked("the cluster had not recovered")));
   if (config.faults.has_episodes())
-    list.push_back(stated("episodes", "episode", "none came to its end before a finding or the time limit"));
-  if (!config.faults.packages.empty()) list.push_back(stated("faults", "fault", "none had an effect"));
+    list.push_back(stated("episodes", "fault sequence", "none came to its end before a finding or the time limit"));
+  if (!config.faults.packages.empty()) list.push_back(stated("faults", "fault", ""));
   return list;
 }
 
@@ -99,13 +98,9 @@ std::vector<Property> stated_properties(const RunConfig& config, const ProbeReco
 void add_wait(Property& property, const SystemEvent& wait) {
   const bool is_against_system = wait.result == WaitResult::broken || wait.result == WaitResult::undecided;
   if (is_against_system && property.doubt.empty()) property.doubt = wait.detail;
-  if (wait.result == WaitResult::not_owed || property.id == "episodes") return;
-  const bool is_timed = property.id == "failover" || property.id == "recovery";
-  if (is_timed) ++property.attempts;
-  if (property.id == "outage") property.slowest = std::max(property.slowest, wait.waited);
-  if (wait.result != WaitResult::met) return;
-  ++property.count;
-  if (is_timed) property.slowest = std::max(property.slowest, wait.waited);
+  // add_figures() counts the timed rows.
+  const bool is_counted = property.id != "episodes" && property.id != "failover" && property.id != "recovery";
+  if (is_counted && wait.result == WaitResult::met) ++property.count;
 }
 
 void add_keys_read_back(Property& property, const RunConfig& config, const History& history) {
@@ -161,13 +156,7 @@ void add_observations(Property& property, const RunConfig& config, const History
   const std::string& id = property.id;
   if (id == "durability") {
     add_keys_read_back(property, config, history);
-  } else if (id == "failover" && !config.system.failover_limit) {
-    property.count = property.attempts = 0;
-  } else if (id == "recovery") {
-    // Only the check at the end names no nodes. Without it, the last fault may be the one that the cluster did not survive.
-    const auto is_final_check = [&](const SystemEvent& wait) { return wait.what == id && wait.nodes.empty(); };
-    if (std::ranges::none_of(system_events(history, SystemEvent::Kind::expectation), is_final_check))
-      property.count = 0;
+    if (record.was_interrupted && can_show_lost_writes(config)) property.lack = record.why_unchecked("");
   } else if (id == "observation") {
     for (const SystemEvent& event : system_events(history, SystemEvent::Kind::inconclusive))
       property.doubt = event.what;
@@ -185,11 +174,6 @@ void add_observations(Property& property, const RunConfig& config, const History
     property.count = config.system.description->checks.size();
   } else if (id == "episodes") {
     property.count = count_of(composed::episode_records(history), [](const auto& one) { return one.ended != no_time; });
-  } else if (id == "faults") {
-    const std::vector<FaultRecord> faults = fault_records(history);
-    property.count =
-        count_of(faults, [](const FaultRecord& fault) { return fault.was_injected() && took_effect(fault); });
-    property.attempts = faults.size();
   } else if (id == "operations") {
     property.attempts = history.operation_count();
     for (OperationIndex o = 0; o < history.operation_count(); ++o)

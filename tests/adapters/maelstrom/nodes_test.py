@@ -49,7 +49,7 @@ class Nodes(AsAUser):
 
     def test_a_node_is_not_accused_of_a_loss_if_the_router_dropped_messages(self) -> None:
         self.expect(f'{SET} --server-flags flooding-set', 0, r'warning: Faultline dropped \d+ messages')
-        self.expect(f'{SET} --server-flags "flooding-set broken"', 2, "data is missing, but Faultline's router dropped")
+        self.expect(f'{SET} --server-flags "flooding-set broken" --verbose', 2, "data is missing, but Faultline's router dropped")
         self.assertNotRegex(self.said, 'lost-write|✓ No acknowledged')
         self.sh('faultline report runs/latest', 2)
 

@@ -121,13 +121,13 @@ class Excuses(WithStore):
     def test_an_assertion_is_excused_only_after_a_call_has_failed_and_is_then_shown(self):
         self.assertEqual(self.classes('', (1, 1, failing_writes('log'))), [])
         self.assertEqual(self.code, 0)
-        self.assertRegex(self.said, "excused: n1 exited 1 time; its disk was made to fail: .*Assertion `written == size' failed")
+        self.assertRegex(self.said, "not a finding: n1 exited 1 time; its disk was made to fail: .*Assertion `written == size' failed")
         self.assertEqual(self.classes('dies-on-resume', (0.2, 2.5, failing_writes('unused')), (1, 0.1, PAUSE)), ['crashed'])
 
     def test_a_fatal_line_just_before_the_final_healing_is_excused_too(self):
         self.write('s.toml', DESCRIPTION.replace('[client.http]', 'fatal = ["^PANIC"]\n[client.http]'))
         self.assertEqual(self.classes('survives', (1, 10, failing_writes('log'))), [])
-        self.assertRegex(self.said, 'excused: n1 reported an error; its disk was made to fail')
+        self.assertRegex(self.said, 'not a finding: n1 reported an error; its disk was made to fail')
 
     def test_a_node_that_exits_after_its_disk_was_healed_is_restarted_within_the_run(self):
         self.environment['PLANT'] = 'slow-to-die'

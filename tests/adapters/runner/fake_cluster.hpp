@@ -1,5 +1,5 @@
 // FakeCluster: a replicated store without processes, on a virtual clock. It is a world for the real run loop, and knows
-// by its own bookkeeping whether it has broken a promise.
+// by its own bookkeeping whether it has broken a promise, and when it could serve.
 #pragma once
 
 #include <faultline/addressed.hpp>
@@ -24,6 +24,14 @@ struct FakeStore {
   Flaw flaw = Flaw::absent;
   Duration flaw_at = {};
   bool is_flaw_for_good = true;  // otherwise it lasts for twice its limit
+  std::size_t loses_every = 0;  // Every so many writes hang for a long time, although the cluster serves. 0: none does.
+  bool samples_status = false;  // It reports each change of a role, as a status probe does.
+};
+
+// A time without a leader that has a majority.
+struct FakeLapse {
+  Instant from, to = never;
+  bool has_elected = false;  // it ended with an election, while the former leader was still away
 };
 
 class FakeCluster final : public World, public FaultPort {
@@ -36,6 +44,10 @@ class FakeCluster final : public World, public FaultPort {
 
   // Whether a flaw has kept it from something that it owed for longer than the limit, or for good.
   [[nodiscard]] bool has_broken_promise() const { return has_broken_promise_; }
+  [[nodiscard]] const std::vector<FakeLapse>& lapses() const { return lapses_; }
+  [[nodiscard]] const std::vector<Instant>& acknowledged_writes() const { return acknowledged_writes_; }
+  [[nodiscard]] std::size_t elections() const { return static_cast<std::size_t>(term_ - 1); }
+  [[nodiscard]] std::size_t applied_faults() const { return applied_faults_; }
   std::vector<SystemEvent> take_events() { return std::exchange(events_, {}); }
 
   [[nodiscard]] Instant now() const override { return now_; }
@@ -56,6 +68,7 @@ class FakeCluster final : public World, public FaultPort {
       now_ += tick;
       elect_and_replicate();
       keep_books();
+      sample_status();
       compare_replicas();
     }
     Event completion = std::move(due_.extract(due_.begin()).mapped());
@@ -68,13 +81,15 @@ class FakeCluster final : public World, public FaultPort {
   [[nodiscard]] Result<void> supports(const Fault& /*fault*/) const override { return {}; }
   Result<Value> apply(const Fault& fault) override {
     faults_.push_back(fault);
+    ++applied_faults_;
     follow_faults();
-    return Value::map({{"killed", 1}, {"paused", 1}, {"dropped_packets", 1}, {"io_errors", 1}});
+    return Value::map({{"killed", 1}, {"paused", 1}, {"io_errors", 1}});
   }
   Result<Value> heal(const Fault& fault) override {
     if (const auto found = std::ranges::find(faults_, fault); found != faults_.end()) faults_.erase(found);
     follow_faults();
-    return Value::map({});
+    // A live partition, too, counts its packets only when it ends.
+    return Value::map({{"dropped_packets", 1}});
   }
   Result<Value> heal_all() override { return Value::map({}); }
 
@@ -129,6 +144,7 @@ class FakeCluster final : public World, public FaultPort {
       if (replicas_[n].is_away || is_stuck(n)) continue;
       if (is_led()) replicas_[n].applied = index_;
       if (now_ - last_heartbeat_ < store_.election || suffers(Flaw::no_leader)) continue;
+      if (!lapses_.empty()) lapses_.back().has_elected = true;
       leader_ = n;
       last_heartbeat_ = now_;
       ++term_;
@@ -140,7 +156,20 @@ class FakeCluster final : public World, public FaultPort {
            replicas_[flawed_].applied < index_;
   }
 
+  void sample_status() {
+    if (!store_.samples_status) return;
+    for (const NodeView& view : views()) {
+      if (!view.status) continue;
+      const NodeStatus status{.role = view.status->role, .term = view.status->term};
+      if (std::exchange(sampled_[view.name], status) != status)
+        events_.push_back({.kind = SystemEvent::Kind::status, .nodes = {view.name}, .time = now_, .status = status});
+    }
+  }
+
   void keep_books() {
+    const bool was_led = lapses_.empty() || lapses_.back().to != never;
+    if (was_led && !is_led()) lapses_.push_back({unchanged_since_});
+    if (!was_led && is_led()) lapses_.back().to = now_;
     const bool is_ailing = suffers(Flaw::serves_nothing) || suffers(Flaw::refuses_keys) || shows_lag();
     if (!is_ailing || !faults_.empty()) healthy_at_ = now_;
     const bool has_outlasted_limit = now_ - healthy_at_ >= 2 * recovery_limit - 2 * tick;
@@ -184,7 +213,13 @@ class FakeCluster final : public World, public FaultPort {
       if (follows_hints) hints_.erase(worker);
       return refuse(event, store_.hangs);
     }
+    if (event.f != "read" && store_.loses_every > 0 && ++writes_ % store_.loses_every == 0) {
+      event.type = EventType::info;
+      due_.emplace(now_ + 8 * timeout, event.with("error", "timeout"));
+      return;
+    }
     if (event.f != "read") {
+      acknowledged_writes_.push_back(now_ + tick);
       data_[event.key] = {event.value, now_};
       ++index_;
     } else if (data_.contains(event.key)) {
@@ -215,6 +250,10 @@ class FakeCluster final : public World, public FaultPort {
   std::map<Value, std::pair<Value, Instant>> data_;
   std::map<std::size_t, std::size_t> hints_;  // by worker
   bool has_broken_promise_ = false;
+  std::vector<FakeLapse> lapses_;
+  std::vector<Instant> acknowledged_writes_;
+  std::map<NodeName, NodeStatus> sampled_;
+  std::size_t applied_faults_ = 0, writes_ = 0;
 };
 
 }  // namespace faultline::runner

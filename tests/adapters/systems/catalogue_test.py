@@ -100,7 +100,7 @@ class Catalogue(AsAUser):
 
     def test_a_short_run_of_a_healthy_nats_is_valid(self):
         self.skip_unless_installed('nats')
-        self.sh('faultline run --target nats --nemesis none --time-limit 3s --rate 50/s --operation-timeout 20s --recovers-within 3m')
+        self.sh('faultline run --target nats --nemesis none --time-limit 3s --rate 50/s --operation-timeout 20s --recovers-within 3m --verbose')
         self.assertEqual(json.loads(self.read('runs/latest/verdict.json'))['verdict'], 'valid')
         self.assertIn('✓ No acknowledged write is lost', self.said)
 

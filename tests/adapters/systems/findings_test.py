@@ -116,7 +116,7 @@ class Findings(AsAUser):
         self.plant('no-replica', STATUS)
         self.expect(RUN + '--nemesis none', 0, '– Replicas hold the same data +not tested: not every node reports `applied`')
         self.plant('no-digest', STATUS)
-        self.expect(RUN + '--nemesis none', 2, r'\? Replicas hold the same data')
+        self.expect(RUN + '--nemesis none --verbose', 2, r'\? Replicas hold the same data')
 
     def test_status_that_does_not_work_is_never_valid(self):
         self.plant('', STATUS.replace('/hash', '/typo'))

@@ -156,7 +156,7 @@ class ProgramProperties(AsAUser):
         self.assertEqual(set(re.findall(r'data-op="(\d+)"', re.search(r'property-a-wide.*?</svg>', page, re.S)[0])), {'0', '2'})
         data = gzip.decompress(base64.b64decode(re.search(r'id="faultline-data">([^<]*)', page)[1]))
         self.assertRegex(data, rb'"core": ?\[0, ?2\]')
-        self.assertIn('broken: &lt;script', page)
+        self.assertIn('finding: &lt;script', page)
         self.expect(f'faultline check h.jsonl {SAYS}', 1, "Claim c 3 operations; the program's word, without a certificate")
         self.assertNotIn('\x1b', page + self.said)
         self.expect(f'faultline shrink h.jsonl {SAYS}', 1, 'no operation is removed')
@@ -177,7 +177,7 @@ class ProgramProperties(AsAUser):
 
     def test_a_property_without_evidence_is_not_a_pass(self):
         self.write('failed.jsonl', self.read('h.jsonl').replace('"ok"', '"fail"'))
-        for options, said, message in [('h.jsonl', {'state': 'unknown', 'why': 'no final read'}, 'undecided: no final read'),
+        for options, said, message in [('h.jsonl', {'state': 'unknown', 'why': 'no final read'}, 'no final read'),
                                        ('h.jsonl --model register', {'state': 'unknown'}, 'could not decide'),
                                        ('h.jsonl', {'state': 'held', 'count': 0}, 'not tested: the program found no case'),
                                        ('failed.jsonl', HELD, 'no operation succeeded')]:

@@ -47,13 +47,13 @@ class Verdicts(AsAUser):
             reconnects = true""")
 
     def test_a_key_that_one_node_never_serves_breaks_the_property_of_recovery(self):
-        run = f'{RUN} --nemesis none --recovers-within 5s'
+        run = f'{RUN} --nemesis none --recovers-within 5s --verbose'
         self.expect(run, 0, r'✓ A healed cluster serves within 5.*– Replicas hold the same data +not tested: add `digest`')
         self.expect(f'{run} --set flaw=unreadable-key', 1, 'n2 did not serve reads.*bad checksum.* r0.*✗ A healed cluster')
-        self.expect('faultline report runs/latest', 1, '✓ Operations are linearizable.*✗ A healed cluster')
+        self.expect('faultline report runs/latest --verbose', 1, '✓ Operations are linearizable.*✗ A healed cluster')
 
     def test_a_failed_write_excuses_an_exit_but_not_a_corrupted_heap(self):
-        self.expect(f'{RUN} {self.in_turn(FAILED_WRITES)}', 0, 'excused: n2 exited')
+        self.expect(f'{RUN} {self.in_turn(FAILED_WRITES)}', 0, 'not a finding: n2 exited')
         self.expect(f'{RUN} {self.in_turn(FAILED_WRITES)} --set flaw=double-free', 1, 'Aborted')
 
     def test_a_failed_write_excuses_no_later_process(self):
@@ -62,7 +62,7 @@ class Verdicts(AsAUser):
 
     def test_a_node_that_turns_itself_off_is_restarted(self):
         self.add('node', 'awaits-restart = ["^storage is off"]')
-        self.expect(f'{RUN} {self.in_turn(FAILED_WRITES)} --set flaw=turns-off', 0, 'excused: n2 .* storage is off')
+        self.expect(f'{RUN} {self.in_turn(FAILED_WRITES)} --set flaw=turns-off', 0, 'not a finding: n2 .* storage is off')
         self.assertEqual(self.stored('started').count('n2'), 2)
 
     def test_the_stall_of_a_node_that_turns_itself_off_names_the_key_for_that(self):
@@ -78,7 +78,7 @@ class Verdicts(AsAUser):
             self.sh(f'{RUN} --nemesis none --set flaw=late-founder; ! grep panic runs/latest/nodes/*/daemon.log')
 
     def test_a_failed_first_start_is_repeated_with_bootstrap(self):
-        self.expect(f'{RUN} --nemesis none --set flaw=first-join-fails', 0, 'excused: n2 exited .* had not formed yet')
+        self.expect(f'{RUN} --nemesis none --set flaw=first-join-fails', 0, 'not a finding: n2 exited .* had not formed yet')
 
     def test_nodes_that_form_no_cluster_are_no_finding(self):
         self.add('node', 'recovers-within = "1s"')
@@ -172,7 +172,7 @@ class Verdicts(AsAUser):
         self.assertGreater(len(outcomes), 2)
 
     def test_slow_a_hunt_tallies_excuses_and_keeps_a_run_of_each(self):
-        self.expect(f'{HUNT} --nemesis pause --budget 2s --parallel 1 --set flaw=first-join-fails', None, 'excused: panic: the founder is busy')
+        self.expect(f'{HUNT} --nemesis pause --budget 2s --parallel 1 --set flaw=first-join-fails', None, 'not a finding: panic: the founder is busy')
         [excused] = json.loads(self.read('hunt/campaign.json'))['excused']
         self.assertEqual(excused['runs'], 1)
         self.assertIn('the founder is busy', self.read(f'hunt/{excused["example"]}/nodes/n2/daemon.log'))

@@ -8,7 +8,7 @@
       <property name="operations" value="2131 succeeded, 49 failed, 20 indeterminate"/>
     </properties>
     <testcase classname="register × partition+kill+pause" name="linearizability" time="0.210">
-      <skipped message="Interrupted after 27 s; over the 2,200 recorded operations: no violation so far."/>
+      <skipped message="Interrupted after 27 s; over the 2,200 recorded operations: no wrong answer so far."/>
     </testcase>
   </testsuite>
 </testsuites>

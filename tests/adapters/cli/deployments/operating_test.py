@@ -73,7 +73,7 @@ class Cluster(RunningEtcd):
 
     def test_real_a_member_is_followed_to_its_new_address(self):
         self.write('move', 'echo "<moving>"; members stop 3; sleep 1; sed s/.13/.23/ hosts >new; cat new >hosts; members start 3')
-        self.expect(f'{ALL} --max-outage 30s --quiet-for 2s -- sh move', 0, r'\| <moving>.* an effect .*broken connections to m3')
+        self.expect(f'{ALL} --max-outage 30s --quiet-for 2s -- sh move', 0, r'\| <moving>.* effect: .*broken connections to m3')
         self.assertRegex(self.read('runs/latest/report.html'), '(?s)Outages of each member.*m3')
         self.assertEqual(self.read('runs/latest/nodes/command/output.log'), '<moving>\n')
         self.expect('faultline replay runs/latest', 64, 'need your consent')

@@ -13,9 +13,9 @@ MVCC = ('mvcc --avoid refused-write-applied,revision-went-back,watch-missed-even
 @needs_root
 class Outcomes(RunningEtcd):
     def test_real_fewer_voters_fail_unless_they_are_expected(self) -> None:
-        self.expect(f'{CLUSTER} --recovers-within 8s -- members replace 3 1', 1, '✗ The cluster has all its voters .*3 → 2: m3 was removed')
+        self.expect(f'{CLUSTER} --recovers-within 8s --verbose -- members replace 3 1', 1, '✗ The cluster has all its voters .*3 → 2: m3 was removed')
         self.assertEqual(self.causes(), ['voters'])
-        self.expect(f'{CLUSTER} --expect-voters 1 --workload {MVCC} -- members replace 2 1', 0, '✓ The cluster has all its voters 2 → 1')
+        self.expect(f'{CLUSTER} --expect-voters 1 --workload {MVCC} -- members replace 2 1', 0, '✓ The cluster survived the command .* Voters 2 → 1')
         self.assertNotIn('No read succeeded', self.said)
 
     def test_real_a_restore_is_one_finding_with_the_number_of_lost_writes(self) -> None:
@@ -41,11 +41,11 @@ class Outcomes(RunningEtcd):
         self.write('await-removal', """
             count() { members ctl 1 get --prefix --keys-only faultline/ | grep -c /once/; }
             most=0; while now=$(count); [ "$now" -ge $most ]; do most=$now; test $most -le 6010; sleep 2; done""")
-        self.expect(f'{CLUSTER} --allow-no-effect -- sh -e await-removal', 0, r'[56],\d{3} keys written once, all read back')
+        self.expect(f'{CLUSTER} --allow-no-effect -- sh -e await-removal', 0, r"none of the run's [56],\d{3} keys was lost")
 
     def test_real_a_rollout_that_continues_after_its_command_is_watched(self) -> None:
         self.write('roll', 'setsid sh -c "members stop 3; sleep 1; members start 3; members ready 3; sleep 22; members stop 2" >/dev/null 2>&1 &')
-        self.expect(f'{ONE} --cluster --max-outage 7s -- sh roll', 1, 'Did not recover m2')
+        self.expect(f'{ONE} --cluster --max-outage 7s --verbose -- sh roll', 1, 'Did not recover m2')
         self.assertIn('✓ No outage is longer than 7 s', self.said)
         page = self.read('runs/latest/report.html')
         self.assertLess(page.index('class="properties"'), page.index('<svg'))

@@ -1,0 +1,19 @@
+// Puts the figures of the RunAccount into the properties of a run. They replace what an earlier verdict has stored. Pure.
+#pragma once
+
+#include <faultline/properties.hpp>
+
+#include "reports/run/run_account.hpp"
+#include "run_config.hpp"
+
+namespace faultline::runner {
+
+// The reason of the row `failover` until the account shows otherwise.
+inline constexpr const char* no_failover_seen =
+    "no leader was seen to be replaced; kill or partition it for longer than an election";
+
+// It changes the rows `failover`, `recovery` and `outage`, and never the verdict.
+void add_figures(std::vector<Property>& properties, const RunConfig& config, const History& history,
+                 const reports::RunAccount& account);
+
+}  // namespace faultline::runner

@@ -1,0 +1,20 @@
+// The checks of a result as a terminal shows them: what has passed is counted, and nothing is said twice.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <faultline/properties.hpp>
+
+namespace faultline::reports {
+
+// A line for each check that was not tested, and one that counts the rest:
+//
+//   – Replicas hold the same data  not tested: add `digest` to [node] status
+//   ✓ 9 checks passed; --verbose lists them
+//
+// A reason that `sentence` has given is left out. Beside a finding, what was not tested is only counted too.
+std::string checks_for_terminal(const std::vector<Property>& properties, std::string_view sentence);
+
+}  // namespace faultline::reports

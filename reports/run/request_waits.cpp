@@ -1,0 +1,229 @@
+#include "request_waits.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "history/txn/steps.hpp"
+#include "words.hpp"
+
+namespace faultline::reports {
+namespace {
+
+constexpr Duration shortest_outage = std::chrono::milliseconds(500);
+
+bool has_only_reads(const History& history, EventIndex invocation) {
+  if (std::string_view steps = history.packed(invocation); !steps.empty()) {
+    while (!steps.empty()) {
+      if (txn::take_step(steps).kind != txn::Step::read) return false;
+    }
+    return true;
+  }
+  const auto is_read = [](const Value& step) {
+    return step.is_list() && !step.as_list().empty() && step.as_list()[0] == Value("r");
+  };
+  const Value& steps = history.value(invocation);
+  return steps.is_list() && std::ranges::all_of(steps.as_list(), is_read);
+}
+
+// A refusal on the merits of the request is an answer too.
+bool was_answered(const History& history, OperationIndex request) {
+  const Outcome outcome = history.outcome(request);
+  if (outcome != Outcome::fail) return outcome == Outcome::ok;
+  const Value& error = history.extra(history.completed(request)).get("error");
+  if (!error.is_string()) return error.is_null();
+  return error.as_text() == "precondition-failed" || error.as_text() == "conflict" ||
+         error.as_text().starts_with("held");
+}
+
+// The longest time without a request that is still part of the clients' rhythm.
+Duration ordinary_pause(const History& history, std::span<const OperationIndex> requests) {
+  constexpr Duration least = std::chrono::milliseconds(250);
+  constexpr std::size_t most_samples = 1000;
+  // With random arrivals, one pause in 30,000 is longer than this many medians.
+  constexpr int medians = 15;
+  std::vector<Duration> pauses;
+  for (std::size_t i = 1; i < requests.size(); i += 1 + requests.size() / most_samples)
+    pauses.push_back(
+        between(history.time(history.invoked(requests[i - 1])), history.time(history.invoked(requests[i]))));
+  if (pauses.empty()) return least;
+  const auto median = pauses.begin() + std::ssize(pauses) / 2;
+  std::ranges::nth_element(pauses, median);
+  return std::max(least, medians * std::clamp<Duration>(*median, Duration(), std::chrono::hours(1)));
+}
+
+class WaitFinder {
+ public:
+  WaitFinder(const History& history, std::span<const OperationIndex> requests)
+      : history_(history), requests_(requests), ordinary_pause_(ordinary_pause(history, requests)) {}
+
+  RequestWaits find(Duration limit) && {
+    for (const EventIndex event : own_events()) {
+      const OperationIndex request = history_.operation_of(event);
+      if (history_.type(event) == EventType::invoke) {
+        see_invocation(event, request);
+      } else if (was_answered(history_, request)) {
+        see_answer(event, request);
+      } else {
+        see_failure(event);
+      }
+    }
+    if (since_ != no_time) end_wait(asked_until(static_cast<EventIndex>(history_.size() - 1)), true);
+    const Duration usual = served_ / std::max<std::int64_t>(answers_, 1);
+    std::erase_if(found_.unusual,
+                  [&](const RequestWait& wait) { return wait.lasted <= limit && wait.lasted / 20 < usual; });
+    return std::move(found_);
+  }
+
+ private:
+  [[nodiscard]] std::vector<EventIndex> own_events() const {
+    std::vector<EventIndex> events;
+    events.reserve(2 * requests_.size());
+    for (const OperationIndex request : requests_) events.push_back(history_.invoked(request));
+    const auto invocations = std::ssize(events);
+    for (const OperationIndex request : requests_) {
+      const EventIndex completion = history_.completed(request);
+      if (completion != none && history_.time(completion) != no_time) events.push_back(completion);
+    }
+    std::sort(events.begin() + invocations, events.end());
+    std::inplace_merge(events.begin(), events.begin() + invocations, events.end());
+    return events;
+  }
+
+  void see_invocation(EventIndex event, OperationIndex request) {
+    // Clients back off between attempts that fail.
+    const bool is_retry =
+        has_failed_ && (!was_answered(history_, request) || between(since_, asked_) >= shortest_outage);
+    end_wait_if_clients_stopped(
+        event, is_retry ? std::max<Duration>(ordinary_pause_, std::chrono::seconds(1)) : ordinary_pause_);
+    asked_ = history_.time(event);
+    if (since_ == no_time) since_ = asked_;
+    ++sent_;
+  }
+
+  void see_answer(EventIndex event, OperationIndex request) {
+    end_wait_if_clients_stopped(event, ordinary_pause_);
+    const Instant now = history_.time(event);
+    if (since_ != no_time) end_wait(now, false);
+    if (const Duration pause = between(answered_, now); answered_ != no_time && pause < ordinary_pause_)
+      served_ += std::max(pause, Duration());
+    answered_ = now;
+    ++answers_;
+    newest_answered_ = std::max(newest_answered_, request);
+    if (last_request() > newest_answered_) since_ = asked_ = now;
+  }
+
+  void see_failure(EventIndex event) {
+    if (since_ == no_time) return;
+    has_failed_ = true;
+    if (between(last_sent(), history_.time(event)) <= ordinary_pause_) asked_ = history_.time(event);
+  }
+
+  [[nodiscard]] OperationIndex last_request() const { return requests_[sent_ - 1]; }
+  [[nodiscard]] Instant last_sent() const { return history_.time(history_.invoked(last_request())); }
+
+  void end_wait_if_clients_stopped(EventIndex event, Duration longest_pause) {
+    const Instant now = history_.time(event);
+    if (since_ == no_time || between(asked_, now) <= ordinary_pause_) return;
+    const Instant asked = asked_until(event);
+    if (between(asked, now) > longest_pause) end_wait(asked, true);
+  }
+
+  // Clients that all wait for an answer cannot send more, so their silence is part of the wait. This returns the last
+  // time before `end` at which most of those that had sent these requests were waiting.
+  [[nodiscard]] Instant asked_until(EventIndex end) const {
+    std::map<Process, bool> is_waiting;
+    std::ptrdiff_t waiting = 0;
+    for (std::size_t i = sent_; i-- > 0;) {
+      const EventIndex invocation = history_.invoked(requests_[i]);
+      if (between(history_.time(invocation), last_sent()) > ordinary_pause_) break;
+      is_waiting[history_.process(invocation)] = false;
+    }
+    const EventIndex last = history_.invoked(last_request());
+    std::set<Process> known;
+    for (EventIndex event = last + 1; event-- > 0 && known.size() < is_waiting.size();) {
+      const auto client = is_waiting.find(history_.process(event));
+      if (client == is_waiting.end() || !known.insert(client->first).second) continue;
+      // A client that has timed out continues under another number, so it says nothing either way.
+      if (history_.type(event) == EventType::info) {
+        known.erase(client->first);
+        is_waiting.erase(client);
+      } else if (history_.type(event) == EventType::invoke) {
+        client->second = true;
+        ++waiting;
+      }
+    }
+    Instant until = asked_;
+    for (EventIndex event = last + 1; event <= end; ++event) {
+      const Instant now = history_.time(event);
+      if (2 * waiting > std::ssize(is_waiting)) until = std::max(until, now);
+      if (between(until, now) > ordinary_pause_ || ends_workload(event)) break;
+      const auto client = is_waiting.find(history_.process(event));
+      if (client == is_waiting.end()) continue;
+      const bool waits = history_.type(event) == EventType::invoke;
+      waiting += static_cast<int>(waits) - static_cast<int>(std::exchange(client->second, waits));
+    }
+    return until;
+  }
+
+  // A run heals its faults when its time is up, and then only waits for the requests that are in flight.
+  [[nodiscard]] bool ends_workload(EventIndex event) const {
+    return history_.process(event) == nemesis_process && history_.functions()[history_.function(event)] == "heal-all";
+  }
+
+  void end_wait(Instant end, bool is_cut_short) {
+    const RequestWait wait{since_, between(since_, end), is_cut_short};
+    if (wait.lasted >= shortest_outage) found_.unusual.push_back(wait);
+    if (wait.lasted > found_.longest.lasted) found_.longest = wait;
+    since_ = no_time;
+    has_failed_ = false;
+  }
+
+  const History& history_;
+  const std::span<const OperationIndex> requests_;
+  const Duration ordinary_pause_;
+
+  std::size_t sent_ = 0;  // of `requests_`
+  OperationIndex newest_answered_ = 0;
+  Instant answered_ = no_time;
+  std::int64_t answers_ = 0;
+  Duration served_{};  // the time in which answers came at their usual pace
+
+  // The current wait.
+  Instant since_ = no_time;
+  Instant asked_ = no_time;  // the last sign that the clients were still asking
+  bool has_failed_ = false;
+
+  RequestWaits found_;
+};
+
+}  // namespace
+
+Duration between(Instant from, Instant to) {
+  return elapsed(from.time_since_epoch().count(), to.time_since_epoch().count());
+}
+
+Requests requests_in(const History& history) {
+  enum class Asks : std::uint8_t { nothing, read, write, steps };
+  std::vector<Asks> by_function;
+  for (const std::string& f : history.functions()) {
+    Asks& asks = by_function.emplace_back(only_observes(f) ? Asks::read : Asks::write);
+    if (f == "txn") asks = Asks::steps;
+    if (f == "watch" || f == "begin" || f == "defragment" || f == "assign") asks = Asks::nothing;
+  }
+  Requests requests;
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    const Asks asks = by_function[history.operation_function(o)];
+    if (asks == Asks::nothing || history.time(history.invoked(o)) == no_time) continue;
+    const bool reads = asks == Asks::read || (asks == Asks::steps && has_only_reads(history, history.invoked(o)));
+    (reads ? requests.reads : requests.writes).push_back(o);
+  }
+  return requests;
+}
+
+RequestWaits waits_of(const History& history, std::span<const OperationIndex> requests, Duration limit) {
+  return WaitFinder(history, requests).find(limit);
+}
+
+}  // namespace faultline::reports

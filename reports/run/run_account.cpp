@@ -1,0 +1,257 @@
+#include "run_account.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <ranges>
+#include <span>
+#include <utility>
+
+#include <faultline/system_event.hpp>
+
+#include "words.hpp"
+
+namespace faultline::reports {
+namespace {
+
+// No more faults than this are in force at once, except in a file that was made to be slow.
+constexpr std::size_t most_overlapping_faults = 256;
+// Clients that send nothing for this long are not waiting for the cluster.
+constexpr Duration longest_silence = std::chrono::seconds(2);
+
+Instant time_of_event(const History& history, EventIndex event) {
+  return event == none ? no_time : history.time(event);
+}
+
+std::vector<FaultAccount> timed_faults(const History& history) {
+  std::vector<FaultAccount> faults;
+  for (const FaultBand& band : fault_bands(history))
+    faults.push_back({.band = band, .from = history.time(band.from), .to = time_of_event(history, band.to)});
+  return faults;
+}
+
+// The indices of the last faults that had begun by then, the latest first.
+auto faults_begun_by(std::span<const FaultAccount> faults, Instant time) {
+  const auto end =
+      static_cast<std::size_t>(std::ranges::upper_bound(faults, time, {}, &FaultAccount::from) - faults.begin());
+  return std::views::iota(end - std::min(end, most_overlapping_faults), end) | std::views::reverse;
+}
+
+bool is_in_force(const FaultAccount& fault, Instant time) {
+  return fault.from <= time && (fault.to == no_time || time <= fault.to);
+}
+
+// --- outages ---
+
+// What a fault has to do with an outage. A later one is the likelier cause.
+enum class Involvement : std::uint8_t { none, began_meanwhile, in_force, just_ended, just_began, just_hit_leader };
+
+Involvement involvement_of(const FaultAccount& fault, const Outage& outage) {
+  // A request that was sent this long before a fault may be the first that it hits.
+  constexpr Duration in_flight = std::chrono::milliseconds(100);
+  constexpr Duration just_before = std::chrono::seconds(1);
+  if (fault.band.is_idle || fault.from == no_time) return Involvement::none;
+  const Duration since_begin = between(fault.from, outage.from);
+  if (since_begin < -in_flight) return Involvement::began_meanwhile;
+  if (since_begin < just_before) return fault.band.hits_leader ? Involvement::just_hit_leader : Involvement::just_began;
+  if (fault.to == no_time || between(fault.to, outage.from) < -in_flight) return Involvement::in_force;
+  return between(fault.to, outage.from) < just_before ? Involvement::just_ended : Involvement::none;
+}
+
+void add_cause(Outage& outage, std::span<const FaultAccount> faults) {
+  Involvement likeliest = Involvement::none;
+  for (const std::size_t index : faults_begun_by(faults, outage.from + outage.lasted / 2)) {
+    const Involvement involvement = involvement_of(faults[index], outage);
+    // Of those that began meanwhile the first counts, and otherwise the last.
+    const bool is_earlier_guess = involvement == likeliest && involvement == Involvement::began_meanwhile;
+    if (involvement <= likeliest && !is_earlier_guess) continue;
+    likeliest = involvement;
+    outage.fault = index;
+  }
+  if (!outage.fault) return;
+  const FaultBand& band = faults[*outage.fault].band;
+  outage.cause = likeliest == Involvement::just_ended ? band.end_in_words() : band.in_words();
+  outage.precedes_cause = likeliest == Involvement::began_meanwhile;
+}
+
+std::vector<Outage> outages_in(const RequestWaits& waits, bool of_reads, std::span<const FaultAccount> faults) {
+  std::vector<Outage> outages;
+  for (const RequestWait& wait : waits.unusual)
+    add_cause(outages.emplace_back(Outage{of_reads, wait.from, wait.lasted, wait.is_cut_short}), faults);
+  std::ranges::stable_sort(outages, std::greater(), &Outage::lasted);
+  return outages;
+}
+
+void add_outages(RunAccount& account, const RequestWaits& of_writes, const RequestWaits& of_reads) {
+  account.longest_write_wait = of_writes.longest;
+  account.outages = outages_in(of_writes, false, account.faults);
+  for (const Outage& outage : account.outages) {
+    if (outage.fault && !account.faults[*outage.fault].write_outage)
+      account.faults[*outage.fault].write_outage = outage;
+  }
+  std::ranges::move(outages_in(of_reads, true, account.faults), std::back_inserter(account.outages));
+  // Of two that are about as long, that of writes comes first.
+  std::ranges::stable_sort(account.outages, std::greater(),
+                           [](const Outage& one) { return one.lasted / (one.of_reads ? 11 : 10); });
+}
+
+// --- the return of service ---
+
+class SuccessfulWrites {
+ public:
+  SuccessfulWrites(const History& history, std::span<const OperationIndex> writes) {
+    for (const OperationIndex write : writes) {
+      const Instant sent = history.time(history.invoked(write));
+      all_sent_.push_back(sent);
+      if (history.outcome(write) == Outcome::ok && history.time(history.completed(write)) != no_time)
+        writes_.push_back({sent, history.time(history.completed(write))});
+    }
+    for (std::size_t i = writes_.size(); i-- > 1;)
+      writes_[i - 1].first_success = std::min(writes_[i - 1].first_success, writes_[i].first_success);
+  }
+
+  // Of the writes that were sent after that time; no_time if none succeeded.
+  [[nodiscard]] Instant first_success_after(Instant time) const {
+    const auto next = std::ranges::upper_bound(writes_, time, {}, &Write::sent);
+    return next == writes_.end() ? no_time : next->first_success;
+  }
+
+  [[nodiscard]] Instant first_sent_after(Instant time) const {
+    const auto next = std::ranges::upper_bound(all_sent_, time);
+    return next == all_sent_.end() ? no_time : *next;
+  }
+
+  // A fault takes effect at some time between its invocation and its completion, and writes succeed until then. So this
+  // is the longest time from a moment between those two to the success of a write that was sent after it.
+  [[nodiscard]] std::optional<Duration> longest_wait_from(Instant first, Instant last) const {
+    std::optional<Duration> longest;
+    const auto consider = [&](Instant moment) {
+      if (const Instant success = first_success_after(moment); success != no_time)
+        longest = std::max(longest.value_or(Duration()), between(moment, success));
+    };
+    consider(first);
+    auto write = std::ranges::upper_bound(writes_, first, {}, &Write::sent);
+    for (; write != writes_.end() && write->sent <= last; ++write) consider(write->sent);
+    return longest;
+  }
+
+ private:
+  struct Write {
+    Instant sent;
+    Instant first_success;  // of this write or a later one
+  };
+  std::vector<Write> writes_;
+  std::vector<Instant> all_sent_;
+};
+
+// The fault that took the leader away from the majority that a note names. Without roles, it is the last that hit
+// another node.
+FaultAccount* fault_behind(std::span<FaultAccount> faults, const SystemEvent& failover) {
+  const auto is_outside = [&](const std::string& node) { return std::ranges::count(failover.nodes, node) == 0; };
+  FaultAccount* likeliest = nullptr;
+  for (const std::size_t index : faults_begun_by(faults, failover.time)) {
+    FaultAccount& fault = faults[index];
+    if (!is_in_force(fault, failover.time) || std::ranges::none_of(fault.band.affected, is_outside)) continue;
+    if (fault.band.hits_leader) return &fault;
+    if (likeliest == nullptr) likeliest = &fault;
+  }
+  return likeliest;
+}
+
+// A test may let the cluster elect a leader in peace, and write only later. The time of that write says little.
+bool were_clients_waiting(const RequestWaits& waits, Instant from, Duration length) {
+  if (length <= longest_silence) return true;
+  const auto ended = [](const RequestWait& wait) { return wait.from + wait.lasted; };
+  const auto first = std::ranges::upper_bound(waits.unusual, from, {}, ended);
+  return first != waits.unusual.end() && between(from, first->from) < length;
+}
+
+// Only the run knows whether the other faults left a majority untouched. Its notes say so, but they time only the part
+// of the wait that counted against the limit.
+void add_failovers(RunAccount& account, const History& history, const SuccessfulWrites& writes,
+                   const RequestWaits& waits) {
+  // A proxy or a remote node may let a write through just after the fault is reported as done.
+  constexpr Duration settling = std::chrono::milliseconds(100);
+  for (const SystemEvent& wait : system_events(history, SystemEvent::Kind::expectation)) {
+    if (wait.what != "failover" || wait.result != WaitResult::met) continue;
+    FaultAccount* const fault = fault_behind(account.faults, wait);
+    if (fault == nullptr || std::exchange(fault->has_failed_over, true)) continue;
+    const Instant applied = std::min(history.time(fault->band.applied), Instant::max() - settling);
+    const auto took = writes.longest_wait_from(fault->from, applied + settling);
+    if (took && were_clients_waiting(waits, fault->from, *took)) fault->failover = took;
+  }
+}
+
+void add_recoveries(RunAccount& account, const History& history, const SuccessfulWrites& writes) {
+  EventIndex healed = 0;
+  const auto add = [&](Instant next_fault) {
+    if (healed == 0 || healed == none || history.time(healed) == no_time) return;
+    Recovery& recovery = account.recoveries.emplace_back(Recovery{history.time(healed)});
+    const Instant success = writes.first_success_after(recovery.healed);
+    if (success == no_time || success > next_fault) return;
+    const Instant asked = writes.first_sent_after(recovery.healed);
+    recovery.took = between(between(recovery.healed, asked) > longest_silence ? asked : recovery.healed, success);
+  };
+  for (const FaultAccount& fault : account.faults) {
+    if (fault.band.kind == FaultKind::mark || fault.band.kind == FaultKind::load) continue;
+    if (fault.band.from > healed) add(fault.from);
+    healed = std::max(healed, fault.band.undone_at);
+  }
+  // After the last healing, the clients only read. The probes of the recovery check are not in the history.
+  if (healed != none && writes.first_sent_after(time_of_event(history, healed)) != no_time) add(Instant::max());
+}
+
+// --- leaders ---
+
+void add_leaders(RunAccount& account, const History& history) {
+  account.leaders = leaderships(history);
+  std::vector<Leadership>& leaders = account.leaders;
+  for (FaultAccount& fault : account.faults) {
+    const auto next = std::ranges::upper_bound(leaders, fault.from, {}, &Leadership::from);
+    if (next == leaders.begin() || fault.from == no_time) continue;
+    fault.has_changed_leader = next != leaders.end() && is_in_force(fault, next->from);
+    Leadership& current = *std::prev(next);
+    const bool still_leads = current.to == no_time || current.to > fault.from;
+    if (fault.band.kind == FaultKind::kill && still_leads && fault.band.affected.contains(current.node))
+      current.to = fault.from;
+  }
+}
+
+}  // namespace
+
+std::string Outage::length() const { return (is_cut_short ? "at least " : "") + to_text(lasted); }
+
+std::string Outage::sentence() const {
+  const std::string text = fmt::format("No {} succeeded for {}", of_reads ? "read" : "write", length());
+  if (cause.empty()) return text + ".";
+  return fmt::format("{}{} {}.", text, precedes_cause ? "; meanwhile" : " after", cause);
+}
+
+RunAccount run_account(const History& history) {
+  RunAccount account{.faults = timed_faults(history)};
+  add_leaders(account, history);
+  if (!history.has_times()) return account;
+  const Requests requests = requests_in(history);
+  const RequestWaits of_writes = waits_of(history, requests.writes);
+  add_outages(account, of_writes, waits_of(history, requests.reads));
+  if (account.faults.empty()) return account;
+  const SuccessfulWrites writes(history, requests.writes);
+  add_failovers(account, history, writes, of_writes);
+  add_recoveries(account, history, writes);
+  return account;
+}
+
+std::map<std::string, std::vector<Outage>> outages_by_node(const History& history) {
+  std::map<std::string, std::vector<OperationIndex>> writes;
+  for (const OperationIndex write : requests_in(history).writes) writes[node_text(history, write)].push_back(write);
+  writes.erase("");
+  const std::vector<FaultAccount> faults = timed_faults(history);
+  std::map<std::string, std::vector<Outage>> by_node;
+  for (const auto& [node, own] : writes) {
+    std::vector<Outage> outages = outages_in(waits_of(history, own, std::chrono::seconds(1)), false, faults);
+    if (!outages.empty()) by_node[node] = std::move(outages);
+  }
+  return by_node;
+}
+
+}  // namespace faultline::reports

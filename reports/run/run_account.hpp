@@ -1,0 +1,69 @@
+// RunAccount: who led when, what each fault did, when requests went unanswered, and how long service took to return.
+//
+// It is a function of the history alone. Every sentence, row, picture and total takes its figures from here, so they
+// agree with each other, and `report` gives the same ones for a stored run. The allowances that keep a limit from raising
+// false alarms are elsewhere (workloads/service), and never change a figure. Pure; nearly linear in the history.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "faults.hpp"
+#include "history/faults/leaders.hpp"
+#include "request_waits.hpp"
+
+namespace faultline::reports {
+
+// An unusually long wait for reads or for writes; see request_waits.hpp.
+struct Outage {
+  bool of_reads = false;
+  Instant from{};
+  Duration lasted{};
+  bool is_cut_short = false;  // the clients stopped asking, so it may have lasted longer
+
+  std::optional<std::size_t> fault = {};  // the index of the likeliest cause in RunAccount::faults
+  std::string cause = {};                 // "the leader n1 was cut off", "n1 was restarted"
+  bool precedes_cause = false;            // it had begun without that fault
+
+  // "2.1 s", "at least 2.1 s"
+  [[nodiscard]] std::string length() const;
+  // "No write succeeded for 2.1 s after the leader n1 was cut off."
+  [[nodiscard]] std::string sentence() const;
+};
+
+struct FaultAccount {
+  FaultBand band;
+  Instant from = no_time;
+  Instant to = no_time;                     // no_time: it was in force until the end, or the history has no times
+  std::optional<Outage> write_outage = {};  // the longest that it caused
+  bool has_changed_leader = false;          // a new leader was seen while it was in force
+  // It took the leader from a majority that no other fault touched, and that majority served again.
+  bool has_failed_over = false;
+  // From the fault to the success of a write that was sent after it. It is absent if the clients had not been writing.
+  std::optional<Duration> failover = {};
+};
+
+// The time from the end of the last fault in force to the success of a write that was sent afterwards.
+struct Recovery {
+  Instant healed{};
+  std::optional<Duration> took = {};  // absent if the next fault came first, or if the clients had stopped writing
+};
+
+struct RunAccount {
+  std::vector<Leadership> leaders;   // a kill ends the leadership of its victim
+  std::vector<FaultAccount> faults;  // in the order of fault_bands()
+  std::vector<Outage> outages;       // the longest first
+  RequestWait longest_write_wait;    // however short it was
+  std::vector<Recovery> recoveries;
+
+  [[nodiscard]] std::size_t leader_changes() const { return leaders.empty() ? 0 : leaders.size() - 1; }
+};
+
+RunAccount run_account(const History& history);
+
+// The outages of the writes through each node that had any, the longest first.
+std::map<std::string, std::vector<Outage>> outages_by_node(const History& history);
+
+}  // namespace faultline::reports

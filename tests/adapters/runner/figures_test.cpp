@@ -1,0 +1,210 @@
+// The twin of the printed figures: what a result says of a run must be what its FakeCluster knows.
+#include <faultline/checker.hpp>
+#include <faultline/effects.hpp>
+#include <faultline/formats.hpp>
+#include <faultline/grudge.hpp>
+#include <faultline/report.hpp>
+
+#include <gtest/gtest.h>
+
+#include "adapters/runner/record/evidence.hpp"
+#include "adapters/runner/record/run_figures.hpp"
+#include "fake_run.hpp"
+#include "tests/support/cases.hpp"
+
+namespace faultline::runner {
+namespace {
+
+using namespace std::chrono_literals;
+
+// The clients notice that the cluster is back only when one of them asks the right node, and all may be hanging.
+constexpr Duration noticing = FakeCluster::timeout + 300ms;
+
+enum class FakeEnding : std::uint8_t { time_limit, online, interrupt, second_interrupt };
+
+Fault sample_fault(Rng& rng) {
+  const Nodes nodes{"n1", "n2", "n3"};
+  const NodeName node = rng.pick(nodes);
+  const std::vector<std::string> kinds{"kill", "pause", "partition", "partition", "clock"};
+  const std::string kind = rng.pick(kinds);
+  if (kind == "partition") return {.kind = kind, .grudge = isolate(nodes, {node})};
+  if (kind == "clock")
+    return {
+        .kind = kind, .nodes = {node}, .parameters = Value::map({{"clock", "wall"}, {"change", "bump"}, {"by", "5s"}})};
+  return {.kind = kind, .nodes = {node}};
+}
+
+Schedule sample_schedule(Rng& rng, bool overlaps) {
+  Schedule schedule;
+  for (Duration begin = 1s; begin < 14s;) {
+    const Duration lasts = 1ms * rng.between(400, 3500);
+    schedule.decisions.push_back({schedule.decisions.size() + 1, begin, lasts, sample_fault(rng)});
+    begin += overlaps ? 1ms * rng.between(200, 3000) : lasts + 1ms * rng.between(900, 1500);
+  }
+  return schedule;
+}
+
+class PrintedRun {
+ public:
+  explicit PrintedRun(std::uint64_t seed)
+      : rng_(Rng(seed).fork("figures")), ending_(static_cast<FakeEnding>(seed / 2 % 4)), overlaps_(seed % 2 == 1) {
+    const RunConfig config = sample_config(seed);
+    const Instant stop_at(1ms * rng_.between(4000, 14'000));
+    history_ = record_run(config, store_, cluster_, [&] { return cluster_.now() < stop_at ? Stop::no : stop(); });
+    workload_ended_ = ending_ == FakeEnding::time_limit ? Instant(config.time_limit) : stop_at;
+    CheckOptions options;
+    options.explain = false;
+    ReportInput input{.history = &history_, .verdict = check(history_, config.workload.model, options).value()};
+    if (stop() >= Stop::finish) input.ending = Ending::interrupted;
+    input.run = RunInfo{.nemesis = config.faults.packages, .leader_changes = leader_changes(history_)};
+    input.properties = run_properties(config, history_, {});
+    add_fault_evidence(config, input);
+    terminal_ = render_terminal(input, {.verbose = true});
+    verdict_ = render_verdict_json(input);
+    report_ = parse_json(render_report_json(input)).value();
+  }
+
+  [[nodiscard]] const std::string& terminal() const { return terminal_; }
+
+  // Returns how many there were.
+  [[nodiscard]] std::size_t expect_true_outages() const {
+    std::vector<FakeLapse> printed;
+    for (const Value& outage : report_.get("outages").as_list()) {
+      if (outage.get("of") != Value("writes")) continue;
+      const Instant from(Duration(outage.get("from").as_integer()));
+      printed.push_back({from, from + Duration(outage.get("lasted").as_integer())});
+      expect_cluster_was_out(printed.back());
+    }
+    for (const FakeLapse& lapse : cluster_.lapses()) {
+      const Instant end = std::min(lapse.to, workload_ended_);
+      if (end - lapse.from < 1200ms) continue;
+      const auto covers = [&](const FakeLapse& one) {
+        return one.from <= lapse.from + noticing && one.to >= end - 250ms;
+      };
+      EXPECT_TRUE(std::ranges::any_of(printed, covers)) << "unreported at " << to_text(lapse.from.time_since_epoch());
+    }
+    return printed.size();
+  }
+
+  [[nodiscard]] std::uint64_t expect_true_failovers() const {
+    const Property row = row_of("failover");
+    std::vector<Duration> times;
+    for (const FakeLapse& lapse : cluster_.lapses()) {
+      if (lapse.has_elected) times.push_back(lapse.to - lapse.from);
+    }
+    EXPECT_LE(row.count, times.size());
+    if (cluster_.elections() > 0 && store_.has_role) {
+      EXPECT_NE(row.lack, no_failover_seen);
+    }
+    if (row.count == 0) return 0;
+    const auto is_printed = [&](Duration time) { return row.slowest >= time - 50ms && row.slowest <= time + noticing; };
+    EXPECT_TRUE(std::ranges::any_of(times, is_printed)) << "slowest " << to_text(row.slowest);
+    EXPECT_NE(terminal_.find("slowest " + to_text(row.slowest)), std::string::npos);
+    return row.count;
+  }
+
+  void expect_true_recoveries() const {
+    Duration longest{};
+    for (const FakeLapse& lapse : cluster_.lapses())
+      longest = std::max(longest, std::min(lapse.to, cluster_.now()) - lapse.from);
+    // The last check also waits for its reads of every key.
+    EXPECT_LE(row_of("recovery").slowest,
+              std::min(longest, store_.election) + (store_.loses_every > 0 ? 5s : 2 * noticing));
+  }
+
+  void expect_true_counts() const {
+    const Value verdict = parse_json(verdict_).value();
+    if (store_.has_role) {
+      EXPECT_EQ(verdict.get("leader_changes"), Value(static_cast<std::int64_t>(cluster_.elections())));
+    }
+    // The last fault may have been on its way when the run was abandoned.
+    EXPECT_LE(cluster_.applied_faults() - row_of("faults").attempts, ending_ == FakeEnding::second_interrupt ? 1U : 0U);
+    EXPECT_EQ(terminal_.find("partition (it had no effect"), std::string::npos);
+    if (const std::size_t said = terminal_.find(", under "); said != std::string::npos) {
+      EXPECT_EQ(std::stoul(terminal_.substr(said + 8)), cluster_.applied_faults());
+    }
+  }
+
+ private:
+  FakeStore sample_store() {
+    return {.style = rng_.chance(0.6) ? FakeStore::Style::forwards : FakeStore::Style::hints,
+            .has_role = rng_.chance(0.8),
+            .has_term = rng_.chance(0.7),
+            .hangs = rng_.chance(0.4),
+            .election = 1ms * rng_.between(900, 1600),
+            .loses_every = rng_.chance(0.5) ? 40U : 0U,
+            .samples_status = true};
+  }
+
+  RunConfig sample_config(std::uint64_t seed) {
+    RunConfig config{.faults = {.packages = {"kill", "pause", "partition"}},
+                     .workload = find_workload("register").value(),
+                     .seed = seed,
+                     .concurrency = 6,
+                     .keys = 2,
+                     .rate = 200};
+    config.faults.schedule = sample_schedule(rng_, overlaps_);
+    config.faults.required = RequiredFaults::none;
+    config.time_limit = 14s;
+    config.replace_after = store_.loses_every > 0 ? FakeCluster::timeout : Duration();
+    config.system.row = &target_row_;
+    config.system.recovery_limit = 3 * FakeCluster::recovery_limit;
+    config.system.failover_limit = FakeCluster::failover_limit;
+    return config;
+  }
+
+  [[nodiscard]] Stop stop() const {
+    constexpr std::array stops{Stop::no, Stop::settle, Stop::finish, Stop::abandon};
+    return stops.at(static_cast<std::size_t>(ending_));
+  }
+
+  [[nodiscard]] Property row_of(std::string_view id) const {
+    const std::vector<Property> rows = read_properties(verdict_);
+    const auto row = std::ranges::find(rows, id, &Property::id);
+    return row == rows.end() ? Property() : *row;
+  }
+
+  void expect_cluster_was_out(const FakeLapse& outage) const {
+    SCOPED_TRACE("the outage at " + to_text(outage.from.time_since_epoch()) + " of " +
+                 to_text(outage.to - outage.from));
+    const auto& acknowledged = cluster_.acknowledged_writes();
+    const auto next = std::ranges::upper_bound(acknowledged, outage.from);
+    EXPECT_TRUE(next == acknowledged.end() || *next >= outage.to) << "a write succeeded in it";
+    Instant served_since = outage.from;
+    for (const FakeLapse& lapse : cluster_.lapses()) {
+      if (lapse.to <= outage.from || lapse.from >= outage.to) continue;
+      EXPECT_LE(lapse.from - served_since, noticing);
+      served_since = std::min(lapse.to, outage.to);
+    }
+    EXPECT_LE(outage.to - served_since, noticing) << "the cluster would have served";
+  }
+
+  static inline const live::TargetRow target_row_{};
+  Rng rng_;
+  const FakeEnding ending_;
+  const bool overlaps_;
+  const FakeStore store_ = sample_store();
+  FakeCluster cluster_{store_};
+  History history_;
+  Instant workload_ended_;
+  std::string terminal_, verdict_;
+  Value report_;
+};
+
+TEST(PrintedFigures, AreWhatTheClusterKnowsUnderOverlappingFaultsHungRequestsAndEarlyEnds) {
+  const std::uint64_t seeds = scaled(240U);
+  std::uint64_t outages = 0, failovers = 0;
+  for (std::uint64_t seed = 0; seed < seeds; ++seed) {
+    const PrintedRun run(seed);
+    SCOPED_TRACE("seed " + std::to_string(seed) + "\n" + run.terminal());
+    outages += run.expect_true_outages();
+    failovers += run.expect_true_failovers();
+    run.expect_true_recoveries();
+    run.expect_true_counts();
+  }
+  EXPECT_GE(2 * outages, seeds);
+  EXPECT_GE(6 * failovers, seeds);
+}
+
+}  // namespace
+}  // namespace faultline::runner

@@ -1,0 +1,156 @@
+#include "reports/run/run_account.hpp"
+
+#include <faultline/formats.hpp>
+#include <faultline/system_event.hpp>
+
+#include <gtest/gtest.h>
+
+#include <map>
+
+namespace faultline::reports {
+namespace {
+
+using std::chrono::milliseconds;
+
+// A history whose events may be given in any order. Times are milliseconds.
+class Account : public testing::Test {
+ protected:
+  void request(Process client, int sent, int ended, EventType outcome, const char* f = "write",
+               const Value& value = 1) {
+    add(sent, Event{.process = client, .f = f, .value = value}.with("node", "n" + std::to_string(client % 3 + 1)));
+    const Event completion{.type = outcome, .process = client, .f = f, .value = value};
+    add(ended, outcome == EventType::ok ? completion : completion.with("error", "no leader"));
+  }
+  // Clients 0 to 2 take turns, and a write succeeds every 10 ms.
+  void serve(int from, int to) {
+    for (int ms = from; ms < to; ms += 10) request(ms / 10 % 3, ms, ms + 2, EventType::ok);
+  }
+  void refuse(int from, int to) {
+    for (int ms = from; ms < to; ms += 10) request(ms / 10 % 3, ms, ms + 2, EventType::fail);
+  }
+  void step(const std::string& f, int from, int to, const Value& fault = {}) {
+    add(from, {.process = nemesis_process, .f = f, .value = fault});
+    add(to, {.type = EventType::info, .process = nemesis_process, .f = f, .value = fault});
+  }
+  void fault(const std::string& kind, const char* node, int from, int to) {
+    const Value asked = Value::map({{"kind", kind}, {"nodes", Value::list({node})}});
+    step("start-" + kind, from, from + 1, asked);
+    step("stop-" + kind, to, to + 1, asked);
+  }
+  void sample(int ms, const char* node, const char* role, std::optional<std::int64_t> term) {
+    add(ms, to_note({.kind = SystemEvent::Kind::status, .nodes = {node}, .time = at(ms), .status = {role, term}}));
+  }
+  void note_failover(int ms, Duration waited) {
+    add(ms + 20, to_note({.kind = SystemEvent::Kind::expectation,
+                          .nodes = {"n2", "n3"},
+                          .time = at(ms),
+                          .what = "failover",
+                          .waited = waited,
+                          .result = WaitResult::met}));
+  }
+
+  [[nodiscard]] RunAccount account() const {
+    History history;
+    for (const auto& [ms, event] : events_) EXPECT_TRUE(history.append(event).ok()) << ms;
+    return run_account(history);
+  }
+  [[nodiscard]] std::vector<std::string> sentences() const {
+    std::vector<std::string> all;
+    for (const Outage& outage : account().outages) all.push_back(outage.sentence());
+    return all;
+  }
+  static Instant at(int ms) { return Instant(milliseconds(ms)); }
+
+ private:
+  void add(int ms, Event event) {
+    event.time = at(ms);
+    events_.emplace(ms, std::move(event));
+  }
+  std::multimap<int, Event> events_;
+};
+
+using Sentences = std::vector<std::string>;
+
+TEST_F(Account, AWriteThatHangsWhileLaterOnesSucceedIsNoOutage) {
+  serve(0, 1000);
+  request(7, 505, 5500, EventType::info);
+  EXPECT_EQ(sentences(), Sentences());
+}
+
+TEST_F(Account, TheLastWriteOfARunHangingIsNoOutageWhileTheOtherClientsAreIdle) {
+  serve(0, 1000);
+  request(7, 1005, 5000, EventType::info);
+  serve(5010, 5040);
+  EXPECT_EQ(sentences(), Sentences());
+}
+
+TEST_F(Account, ClientsThatAllHangAreInAnOutageAlthoughTheySendNothing) {
+  serve(0, 1000);
+  for (const Process client : {0, 1, 2}) request(client, 1000 + static_cast<int>(client), 3000, EventType::ok);
+  EXPECT_EQ(sentences(), Sentences{"No write succeeded for 2 s."});
+}
+
+TEST_F(Account, AnOutageThatOutlastsTheWorkloadIsALowerBound) {
+  serve(0, 1000);
+  for (const Process client : {0, 1, 2}) request(client, 1000 + static_cast<int>(client), 6000, EventType::info);
+  step("heal-all", 2500, 2600);
+  EXPECT_EQ(sentences(), Sentences{"No write succeeded for at least 1.5 s."});
+}
+
+TEST_F(Account, TransactionsThatOnlyReadDoNotEndAnOutageOfWrites) {
+  serve(0, 1000);
+  refuse(1000, 3000);
+  for (int ms = 0; ms < 3000; ms += 50)
+    request(9, ms, ms + 2, EventType::ok, "txn", parse_json(R"([["r",1,null]])").value());
+  serve(3000, 3100);
+  EXPECT_EQ(sentences(), Sentences{"No write succeeded for 2 s."});
+}
+
+TEST_F(Account, AnOutageIsBlamedOnTheFaultThatHitTheLeaderAndOneAfterARestartOnTheRestart) {
+  sample(0, "n1", "leader", 1);
+  fault("kill", "n1", 995, 5000);
+  fault("clock", "n2", 998, 1500);
+  serve(0, 1000);
+  refuse(1000, 3000);
+  serve(3000, 5100);
+  refuse(5100, 6100);
+  serve(6100, 7000);
+  EXPECT_EQ(sentences(), (Sentences{"No write succeeded for 2 s after the leader n1 was killed.",
+                                    "No write succeeded for 1 s after n1 was restarted."}));
+}
+
+TEST_F(Account, AFailoverIsTimedFromItsFaultWhateverTheLastWaitWas) {
+  fault("pause", "n1", 1000, 5000);
+  serve(0, 1000);
+  refuse(1000, 2800);
+  serve(2800, 6000);
+  note_failover(2798, milliseconds(4));
+  EXPECT_EQ(account().faults.at(0).failover, milliseconds(1802));
+  EXPECT_EQ(account().recoveries.at(0).took, milliseconds(11));
+}
+
+TEST_F(Account, AFailoverThatNoClientWaitedForHasNoTime) {
+  fault("pause", "n1", 1000, 9000);
+  serve(0, 1000);
+  serve(8000, 8500);
+  note_failover(8000, milliseconds(2));
+  EXPECT_TRUE(account().faults.at(0).has_failed_over);
+  EXPECT_EQ(account().faults.at(0).failover, std::nullopt);
+}
+
+TEST_F(Account, ADeposedLeaderThatStillClaimsToLeadIsNoNewLeader) {
+  sample(0, "n1", "leader", 1);
+  sample(1000, "n2", "leader", 2);
+  sample(1500, "n1", "leader", 1);
+  sample(2000, "n2", "leader", 2);
+  fault("kill", "n2", 3000, 4000);
+  sample(3500, "n1", "leader", 3);
+  const std::vector<Leadership> leaders = account().leaders;
+  ASSERT_EQ(leaders.size(), 3U);
+  EXPECT_EQ(leader_at(leaders, at(1700)), "n2");
+  EXPECT_EQ(leader_at(leaders, at(3200)), "");
+  EXPECT_EQ(leader_at(leaders, at(9000)), "n1");
+}
+
+}  // namespace
+}  // namespace faultline::reports
