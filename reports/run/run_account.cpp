@@ -144,18 +144,40 @@ class SuccessfulWrites {
   std::vector<Instant> all_sent_;
 };
 
-// The fault that took the leader away from the majority that a note names. Without roles, it is the last that hit
-// another node.
-FaultAccount* fault_behind(std::span<FaultAccount> faults, const SystemEvent& failover) {
+// A proxy or a remote node may let a write through just after a fault is reported as done.
+Instant settled(Instant applied) {
+  constexpr Duration settling = std::chrono::milliseconds(100);
+  return std::min(applied, Instant::max() - settling) + settling;
+}
+
+// The fault that keeps the leader from the majority that a note names. Without roles, it is the last that hit another
+// node.
+std::optional<std::size_t> fault_behind(std::span<const FaultAccount> faults, const SystemEvent& failover) {
   const auto is_outside = [&](const std::string& node) { return std::ranges::count(failover.nodes, node) == 0; };
-  FaultAccount* likeliest = nullptr;
+  std::optional<std::size_t> likeliest;
   for (const std::size_t index : faults_begun_by(faults, failover.time)) {
-    FaultAccount& fault = faults[index];
+    const FaultAccount& fault = faults[index];
     if (!is_in_force(fault, failover.time) || std::ranges::none_of(fault.band.affected, is_outside)) continue;
-    if (fault.band.hits_leader) return &fault;
-    if (likeliest == nullptr) likeliest = &fault;
+    if (fault.band.hits_leader) return index;
+    if (!likeliest) likeliest = index;
   }
   return likeliest;
+}
+
+// A leader that is paused, and then cut off before it resumes, has been away since the pause.
+std::size_t first_fault_of_absence(std::span<const FaultAccount> faults, std::size_t last,
+                                   const SuccessfulWrites& writes) {
+  std::size_t first = last;
+  for (const std::size_t index : faults_begun_by(faults.first(last), faults[last].from)) {
+    const FaultAccount &earlier = faults[index], &later = faults[first];
+    const auto is_shared = [&](const std::string& node) { return later.band.affected.contains(node); };
+    const bool takes_node_away = earlier.band.may_lose_data() || earlier.band.kind == FaultKind::pause ||
+                                 earlier.band.kind == FaultKind::partition;
+    if (takes_node_away && is_in_force(earlier, later.from) && std::ranges::any_of(earlier.band.affected, is_shared) &&
+        writes.first_success_after(settled(earlier.from)) > later.from)
+      first = index;
+  }
+  return first;
 }
 
 // A test may let the cluster elect a leader in peace, and write only later. The time of that write says little.
@@ -170,15 +192,14 @@ bool were_clients_waiting(const RequestWaits& waits, Instant from, Duration leng
 // of the wait that counted against the limit.
 void add_failovers(RunAccount& account, const History& history, const SuccessfulWrites& writes,
                    const RequestWaits& waits) {
-  // A proxy or a remote node may let a write through just after the fault is reported as done.
-  constexpr Duration settling = std::chrono::milliseconds(100);
   for (const SystemEvent& wait : system_events(history, SystemEvent::Kind::expectation)) {
     if (wait.what != "failover" || wait.result != WaitResult::met) continue;
-    FaultAccount* const fault = fault_behind(account.faults, wait);
-    if (fault == nullptr || std::exchange(fault->has_failed_over, true)) continue;
-    const Instant applied = std::min(history.time(fault->band.applied), Instant::max() - settling);
-    const auto took = writes.longest_wait_from(fault->from, applied + settling);
-    if (took && were_clients_waiting(waits, fault->from, *took)) fault->failover = took;
+    const auto last = fault_behind(account.faults, wait);
+    if (!last) continue;
+    FaultAccount& fault = account.faults[first_fault_of_absence(account.faults, *last, writes)];
+    if (std::exchange(fault.has_failed_over, true)) continue;
+    const auto took = writes.longest_wait_from(fault.from, settled(history.time(fault.band.applied)));
+    if (took && were_clients_waiting(waits, fault.from, *took)) fault.failover = took;
   }
 }
 

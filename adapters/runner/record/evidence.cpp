@@ -23,7 +23,7 @@ void put_first(std::vector<TestGoal>& goals, const std::vector<TestGoal>& derive
 
 void add_fault_evidence(const RunConfig& config, ReportInput& input) {
   const reports::RunAccount account = reports::run_account(*input.history);
-  add_figures(input.properties, config, *input.history, account);
+  add_figures(input.properties, *input.history, account);
   FaultEvidence evidence = fault_evidence(config, *input.history, account);
   for (Property& property : input.properties) {
     if (property.id != "faults") continue;

@@ -33,32 +33,35 @@ std::string why_no_failover(const reports::RunAccount& account, const std::vecto
                      reason == waits.end() ? "" : ": " + reason->detail);
 }
 
-void add_failovers(Property& property, Duration limit, const reports::RunAccount& account,
-                   const std::vector<SystemEvent>& waits) {
-  const std::uint64_t stated = std::exchange(property.count, 0);
+void add_failovers(Property& property, const reports::RunAccount& account, const std::vector<SystemEvent>& waits) {
+  // Any other reason, such as the lack of a limit, holds whatever has happened.
+  if (property.count == 0 && property.lack != no_failover_seen) return;
+  Duration limit{};
+  for (const SystemEvent& wait : waits) limit = std::max(limit, wait.limit);
+  property.count = 0;
+  property.slowest = {};
   property.attempts =
       static_cast<std::uint64_t>(std::ranges::count(waits, WaitResult::not_observable, &SystemEvent::result));
   for (const reports::FaultAccount& fault : account.faults) {
     if (fault.has_failed_over) add_time(property, fault.failover.value_or(Duration()), limit);
   }
   if (property.count > 0) return;
-  if (property.slowest > limit) {
+  property.lack = account.leader_changes() > 0 ? why_no_failover(account, waits) : no_failover_seen;
+  if (property.slowest > limit)
     property.lack = fmt::format("it took {}, while the limit was suspended", to_text(property.slowest));
-  } else if (account.leader_changes() > 0 && (property.lack == no_failover_seen || stated > 0)) {
-    property.lack = why_no_failover(account, waits);
-  }
 }
 
-void add_recoveries(Property& property, Duration limit, const reports::RunAccount& account,
-                    const std::vector<SystemEvent>& waits) {
+void add_recoveries(Property& property, const reports::RunAccount& account, const std::vector<SystemEvent>& waits) {
   property.count = property.attempts = 0;
+  property.slowest = {};
   // Only the check at the end names no nodes. Without it, the last fault may be the one that the cluster did not survive.
   const auto is_final_check = [](const SystemEvent& wait) {
     return wait.nodes.empty() && wait.result == WaitResult::met;
   };
-  if (std::ranges::none_of(waits, is_final_check)) return;
+  const auto final_check = std::find_if(waits.rbegin(), waits.rend(), is_final_check);
+  if (final_check == waits.rend()) return;
   property.count = property.attempts = 1;
-  for (const reports::Recovery& recovery : account.recoveries) add_time(property, recovery.took, limit);
+  for (const reports::Recovery& recovery : account.recoveries) add_time(property, recovery.took, final_check->limit);
   // One node may take longer than the cluster, and the probes of the last check are not in the history.
   for (const SystemEvent& wait : waits) {
     if (wait.result == WaitResult::met) property.slowest = std::max(property.slowest, wait.waited);
@@ -76,17 +79,14 @@ void add_longest_outage(Property& property, const reports::RunAccount& account, 
 
 }  // namespace
 
-void add_figures(std::vector<Property>& properties, const RunConfig& config, const History& history,
-                 const reports::RunAccount& account) {
+void add_figures(std::vector<Property>& properties, const History& history, const reports::RunAccount& account) {
   std::map<std::string, std::vector<SystemEvent>> waits;
   for (SystemEvent& wait : system_events(history, SystemEvent::Kind::expectation))
     waits[wait.what].push_back(std::move(wait));
   for (Property& property : properties) {
     const std::string& id = property.id;
-    if (id == "failover" || id == "recovery") property.slowest = {};
-    if (id == "failover" && config.system.failover_limit)
-      add_failovers(property, *config.system.failover_limit, account, waits[id]);
-    if (id == "recovery") add_recoveries(property, config.system.recovery_limit, account, waits[id]);
+    if (id == "failover") add_failovers(property, account, waits[id]);
+    if (id == "recovery") add_recoveries(property, account, waits[id]);
     if (id == "outage") add_longest_outage(property, account, waits[id]);
   }
 }

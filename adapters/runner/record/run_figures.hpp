@@ -4,7 +4,6 @@
 #include <faultline/properties.hpp>
 
 #include "reports/run/run_account.hpp"
-#include "run_config.hpp"
 
 namespace faultline::runner {
 
@@ -13,7 +12,6 @@ inline constexpr const char* no_failover_seen =
     "no leader was seen to be replaced; kill or partition it for longer than an election";
 
 // It changes the rows `failover`, `recovery` and `outage`, and never the verdict.
-void add_figures(std::vector<Property>& properties, const RunConfig& config, const History& history,
-                 const reports::RunAccount& account);
+void add_figures(std::vector<Property>& properties, const History& history, const reports::RunAccount& account);
 
 }  // namespace faultline::runner

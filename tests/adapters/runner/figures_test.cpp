@@ -30,7 +30,7 @@ Fault sample_fault(Rng& rng) {
   if (kind == "partition") return {.kind = kind, .grudge = isolate(nodes, {node})};
   if (kind == "clock")
     return {
-        .kind = kind, .nodes = {node}, .parameters = Value::map({{"clock", "wall"}, {"change", "bump"}, {"by", "5s"}})};
+        .kind = kind, .nodes = {node}, .parameters = Value::map({{"clock", "wall"}, {"change", "jump"}, {"by", "5s"}})};
   return {.kind = kind, .nodes = {node}};
 }
 
@@ -61,6 +61,12 @@ class PrintedRun {
     add_fault_evidence(config, input);
     terminal_ = render_terminal(input, {.verbose = true});
     verdict_ = render_verdict_json(input);
+    // `report` knows the stored rows and the history, but not the limits of the target.
+    input.properties = read_properties(verdict_);
+    RunConfig recorded = config;
+    recorded.system.failover_limit.reset();
+    add_fault_evidence(recorded, input);
+    EXPECT_EQ(render_terminal(input, {.verbose = true}), terminal_);
     report_ = parse_json(render_report_json(input)).value();
   }
 
