@@ -136,9 +136,9 @@ class Builder:
         return recipe
 
     @functools.lru_cache(maxsize=None)
-    def folders(self) -> list[str]:
+    def folders(self, program: str) -> list[str]:
         found: list[str] = []
-        for words in self.recipe("drive").sources.values():
+        for words in self.recipe(program).sources.values():
             for word in words:
                 folder = Path(word[2:])
                 if word.startswith("-I") and folder.is_relative_to(self.root):
@@ -181,7 +181,8 @@ class Builder:
     def _objects(self, program: str, mutant: Mutant) -> list[Path]:
         recipe = self.recipe(program)
         sources = recipe.sources
-        clean, tree = Tree(self.root, self.folders()), Tree(self.root, self.folders(), apply(mutant, self.root))
+        folders = self.folders(program)
+        clean, tree = Tree(self.root, folders), Tree(self.root, folders, apply(mutant, self.root))
         if self.quick and "-fno-semantic-interposition" not in recipe.link:
             sources = {member: words for path, words in sources.items() for member in clean.needs(path) if member.endswith(".cpp")}
         changed = [path for path in sources if set(tree.needs(path)) & set(mutant.files) and clean.digest(path) != tree.digest(path)]
