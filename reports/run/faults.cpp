@@ -220,7 +220,8 @@ std::string FaultBand::end_in_words() const {
   if (kind == FaultKind::mark) return "the end of “" + target + "”";
   if (kind == FaultKind::partition) return "the partition was healed";
   const bool is_stop = kind == FaultKind::kill || kind == FaultKind::pause;
-  if (!is_stop || affected.empty()) return "the end of " + label();
+  if (!is_stop || affected.empty())
+    return fmt::format("the {} fault{} ended", name(), affected.empty() ? "" : " on " + node_names(affected));
   return node_names(affected) + (affected.size() > 1 ? " were " : " was ") +
          (kind == FaultKind::kill ? "restarted" : "resumed");
 }

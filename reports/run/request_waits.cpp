@@ -1,7 +1,6 @@
 #include "request_waits.hpp"
 
 #include <algorithm>
-#include <map>
 #include <set>
 #include <utility>
 
@@ -52,6 +51,22 @@ Duration ordinary_pause(const History& history, std::span<const OperationIndex> 
   std::ranges::nth_element(pauses, median);
   return std::max(least, medians * std::clamp<Duration>(*median, Duration(), std::chrono::hours(1)));
 }
+
+class ClientStates {
+ public:
+  void set(Process client, bool is_waiting) {
+    remove(client);
+    (is_waiting ? waiting_ : free_).insert(client);
+  }
+  void remove(Process client) {
+    waiting_.erase(client);
+    free_.erase(client);
+  }
+  [[nodiscard]] bool are_most_waiting() const { return waiting_.size() > free_.size(); }
+
+ private:
+  std::set<Process> waiting_, free_;
+};
 
 class WaitFinder {
  public:
@@ -131,40 +146,42 @@ class WaitFinder {
   }
 
   // Clients that all wait for an answer cannot send more, so their silence is part of the wait. This returns the last
-  // time before `end` at which most of those that had sent these requests were waiting.
+  // time before `end` at which most of them were waiting, whatever they had asked for.
   [[nodiscard]] Instant asked_until(EventIndex end) const {
-    std::map<Process, bool> is_waiting;
-    std::ptrdiff_t waiting = 0;
+    ClientStates clients = recent_senders();
+    Instant until = asked_;
+    for (EventIndex event = history_.invoked(last_request()) + 1; event <= end; ++event) {
+      const Instant now = history_.time(event);
+      if (clients.are_most_waiting()) until = std::max(until, now);
+      if (between(until, now) > ordinary_pause_ || ends_workload(event)) break;
+      if (history_.process(event) != nemesis_process) see_client(clients, event);
+    }
+    return until;
+  }
+
+  // The clients that have sent the last requests, in their state after the last one.
+  [[nodiscard]] ClientStates recent_senders() const {
+    std::set<Process> senders;
     for (std::size_t i = sent_; i-- > 0;) {
       const EventIndex invocation = history_.invoked(requests_[i]);
       if (between(history_.time(invocation), last_sent()) > ordinary_pause_) break;
-      is_waiting[history_.process(invocation)] = false;
+      senders.insert(history_.process(invocation));
     }
-    const EventIndex last = history_.invoked(last_request());
-    std::set<Process> known;
-    for (EventIndex event = last + 1; event-- > 0 && known.size() < is_waiting.size();) {
-      const auto client = is_waiting.find(history_.process(event));
-      if (client == is_waiting.end() || !known.insert(client->first).second) continue;
-      // A client that has timed out continues under another number, so it says nothing either way.
-      if (history_.type(event) == EventType::info) {
-        known.erase(client->first);
-        is_waiting.erase(client);
-      } else if (history_.type(event) == EventType::invoke) {
-        client->second = true;
-        ++waiting;
-      }
+    ClientStates clients;
+    for (EventIndex event = history_.invoked(last_request()) + 1; event-- > 0 && !senders.empty();) {
+      if (senders.erase(history_.process(event)) > 0) see_client(clients, event);
     }
-    Instant until = asked_;
-    for (EventIndex event = last + 1; event <= end; ++event) {
-      const Instant now = history_.time(event);
-      if (2 * waiting > std::ssize(is_waiting)) until = std::max(until, now);
-      if (between(until, now) > ordinary_pause_ || ends_workload(event)) break;
-      const auto client = is_waiting.find(history_.process(event));
-      if (client == is_waiting.end()) continue;
-      const bool waits = history_.type(event) == EventType::invoke;
-      waiting += static_cast<int>(waits) - static_cast<int>(std::exchange(client->second, waits));
-    }
-    return until;
+    return clients;
+  }
+
+  void see_client(ClientStates& clients, EventIndex event) const {
+    const Process client = history_.process(event);
+    // A client that has timed out continues under another number.
+    if (history_.type(event) == EventType::info) return clients.remove(client);
+    const EventIndex completion = history_.completed(history_.operation_of(event));
+    const bool is_slow =
+        completion == none || between(history_.time(event), history_.time(completion)) > ordinary_pause_;
+    clients.set(client, history_.type(event) == EventType::invoke && is_slow);
   }
 
   // A run heals its faults when its time is up, and then only waits for the requests that are in flight.

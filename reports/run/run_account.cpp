@@ -192,13 +192,17 @@ bool were_clients_waiting(const RequestWaits& waits, Instant from, Duration leng
 // of the wait that counted against the limit.
 void add_failovers(RunAccount& account, const History& history, const SuccessfulWrites& writes,
                    const RequestWaits& waits) {
+  constexpr Duration interruption = std::chrono::milliseconds(300);
   for (const SystemEvent& wait : system_events(history, SystemEvent::Kind::expectation)) {
     if (wait.what != "failover" || wait.result != WaitResult::met) continue;
     const auto last = fault_behind(account.faults, wait);
     if (!last) continue;
     FaultAccount& fault = account.faults[first_fault_of_absence(account.faults, *last, writes)];
-    if (std::exchange(fault.has_failed_over, true)) continue;
     const auto took = writes.longest_wait_from(fault.from, settled(history.time(fault.band.applied)));
+    // Without roles, a run takes the loss of each node in turn for the loss of the leader. But a system that has outages
+    // may have elected another leader in one of them.
+    const bool may_have_kept_leader = account.leaders.empty() && !waits.unusual.empty() && took < interruption;
+    if (may_have_kept_leader || std::exchange(fault.has_failed_over, true)) continue;
     if (took && were_clients_waiting(waits, fault.from, *took)) fault.failover = took;
   }
 }

@@ -96,7 +96,8 @@ class PrintedRun {
     const Property row = row_of("failover");
     std::vector<Duration> times;
     for (const FakeLapse& lapse : cluster_.lapses()) {
-      if (lapse.has_elected) times.push_back(lapse.to - lapse.from);
+      // Without roles, any interruption that a majority ends looks like an election.
+      if (lapse.has_elected || (!store_.has_role && lapse.to != never)) times.push_back(lapse.to - lapse.from);
     }
     EXPECT_LE(row.count, times.size());
     if (cluster_.elections() > 0 && store_.has_role) {
