@@ -76,11 +76,11 @@ class PrintedRun {
   [[nodiscard]] std::size_t expect_true_outages() const {
     std::vector<FakeLapse> printed;
     for (const Value& outage : report_.get("outages").as_list()) {
-      if (outage.get("of") != Value("writes")) continue;
       const Instant from(Duration(outage.get("from").as_integer()));
       printed.push_back({from, from + Duration(outage.get("lasted").as_integer())});
-      expect_cluster_was_out(printed.back());
+      expect_cluster_was_out(printed.back(), outage.get("of") == Value("writes"));
     }
+    // By chance, all clients may hang on reads, and then no write is sent.
     for (const FakeLapse& lapse : cluster_.lapses()) {
       const Instant end = std::min(lapse.to, workload_ended_);
       if (end - lapse.from < 1200ms) continue;
@@ -171,12 +171,12 @@ class PrintedRun {
     return row == rows.end() ? Property() : *row;
   }
 
-  void expect_cluster_was_out(const FakeLapse& outage) const {
+  void expect_cluster_was_out(const FakeLapse& outage, bool of_writes) const {
     SCOPED_TRACE("the outage at " + to_text(outage.from.time_since_epoch()) + " of " +
                  to_text(outage.to - outage.from));
     const auto& acknowledged = cluster_.acknowledged_writes();
     const auto next = std::ranges::upper_bound(acknowledged, outage.from);
-    EXPECT_TRUE(next == acknowledged.end() || *next >= outage.to) << "a write succeeded in it";
+    EXPECT_TRUE(!of_writes || next == acknowledged.end() || *next >= outage.to) << "a write succeeded in it";
     Instant served_since = outage.from;
     for (const FakeLapse& lapse : cluster_.lapses()) {
       if (lapse.to <= outage.from || lapse.from >= outage.to) continue;
