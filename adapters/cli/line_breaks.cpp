@@ -38,6 +38,11 @@ bool is_for_copying(std::string_view line, std::string_view program) {
 // Two spaces separate the columns of a row.
 std::size_t hanging_indent(std::string_view line, std::size_t width) {
   std::size_t indent = line.size() - without_indent(line).size();
+  // A line that begins with a mark continues under its text.
+  for (const std::string_view mark : {"– ", "✓ ", "✗ ", "? ", "- "}) {
+    if (line.substr(indent).starts_with(mark) && line.find("  ", indent) == line.npos)
+      return std::min(indent + 2, width / 2);
+  }
   if (indent == 0) return 0;
   for (std::size_t gap = line.find("  ", indent); gap != line.npos; gap = line.find("  ", gap + 1)) {
     const std::size_t column = visible_columns(line.substr(0, gap + 2));

@@ -15,6 +15,10 @@ TEST(LineBreaks, ContinueARowUnderItsLastColumn) {
             "  – Claim  not tested: add\n           a digest");
 }
 
+TEST(LineBreaks, ContinueAMarkedLineUnderItsText) {
+  EXPECT_EQ(break_between_words("– not tested: add a digest", 20, "fl"), "– not tested: add a\n  digest");
+}
+
 TEST(LineBreaks, LeaveWholeWhatUsersCopy) {
   for (const char* line : {"repro:  ./fl replay runs/latest --tries 3", "    ./fl suite --system mykv --test restart",
                            R"(cause = "a long cause with several words")", "/a/path/that/is/longer/than/the/line"})
