@@ -12,6 +12,7 @@
 #include <map>
 #include <set>
 
+#include "finding_title.hpp"
 #include "history/raft/raft_rules.hpp"
 #include "isolation.hpp"
 #include "properties/program_properties.hpp"
@@ -186,11 +187,7 @@ std::string headline_of(const ReportInput& input, const Finding& finding) {
 
 std::string node_headline(const Finding& finding) {
   if (finding.is_of_program()) return "✗ Property broken";
-  if (finding.detector == broken_rule_class) {
-    // A finding that was read from a result has no violation, but its signature begins with the rule's id too.
-    const RaftRuleInfo* rule = find_raft_rule(finding.signature.substr(0, finding.signature.find(',')));
-    return fmt::format("✗ {}", rule != nullptr ? rule->title : "Raft rule broken");
-  }
+  if (finding.detector == broken_rule_class) return "✗ " + broken_rule_title(finding.signature);
   constexpr std::pair<std::string_view, const char*> headlines[] = {{"crashed", "✗ Node crashed"},
                                                                     {"no-restart", "✗ Node did not restart"},
                                                                     {"logged", "✗ Fatal error in a log"},

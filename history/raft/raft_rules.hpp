@@ -30,10 +30,12 @@ enum class RaftRule : std::uint8_t {
 
 struct RaftRuleInfo {
   RaftRule rule;
-  std::string_view id;                     // "one-vote"; it is stored in causes and notes
-  std::string_view title, source, advice;  // as for a test of the suite
-  std::string_view broken_if;              // for the manual
-  bool needs_all_messages = false;         // It argues from a message that did not come.
+  std::string_view id;              // "one-vote"; it is stored in causes and notes
+  std::string_view title;           // the rule: "A node votes once in a term"
+  std::string_view failure;         // the title of its finding: "A node voted twice in one term"
+  std::string_view source, advice;  // as for a test of the suite
+  std::string_view broken_if;       // for the manual
+  bool needs_all_messages = false;  // It argues from a message that did not come.
   bool needs_fixed_members = false;
 };
 

@@ -24,9 +24,17 @@ enum class Harm : std::uint8_t {
 };
 using Harms = std::set<Harm>;
 
+// What a failure of a test is called. The title is true only of the listed kinds of findings, which are those of
+// reports::finding_kind(). Any other finding, such as a crash, keeps its own title.
+struct Failure {
+  std::string_view title;  // "A snapshot left a node with wrong data"
+  std::vector<std::string_view> kinds;
+};
+
 struct Test {
-  std::string_view name;    // "figure-8"
-  std::string_view title;   // the rule: "Entries of old terms are not committed by count"
+  std::string_view name;   // "figure-8"
+  std::string_view title;  // the rule: "Entries of old terms are not committed by count"
+  Failure failure = {};
   std::string_view story;   // the situation, in a sentence or two
   std::string_view source;  // "Raft paper, section 5.4.2"
   std::string_view advice;  // "Look at where the leader advances its commit index."

@@ -9,6 +9,7 @@
 #include <set>
 
 #include "campaign/changes.hpp"
+#include "finding_title.hpp"
 #include "history/base/phrases.hpp"
 #include "history/raft/raft_rules.hpp"
 #include "words.hpp"
@@ -94,11 +95,18 @@ const SuiteProblem* SuiteReport::problem_of(const SuiteTest& test) const {
   return found == problems.end() ? nullptr : &*found;
 }
 
-std::string_view SuiteReport::title_of(const SuiteProblem& problem) const {
-  const RaftRuleInfo* rule = problem.violation ? find_raft_rule(problem.violation->rule) : nullptr;
-  if (test_of(problem) == nullptr && rule != nullptr) return rule->title;
-  if (test_of(problem) != nullptr) return test_of(problem)->title;
-  return problem.why_new.empty() ? "Harm that no test explains" : "A known cause fails a further test";
+const CampaignFinding* SuiteReport::finding_of(const SuiteProblem& problem) const {
+  const auto found = std::ranges::find(findings, problem.finding, &CampaignFinding::id);
+  return found == findings.end() ? nullptr : &*found;
+}
+
+std::string SuiteReport::title_of(const SuiteProblem& problem) const {
+  if (problem.violation) return broken_rule_title(signature_of(*problem.violation));
+  const CampaignFinding* finding = finding_of(problem);
+  if (finding == nullptr) return "A test failed";
+  const SuiteTest* test = test_of(problem);
+  const bool fits_test = test != nullptr && std::ranges::count(test->failure_kinds, finding_kind(*finding)) > 0;
+  return fits_test ? std::string(test->failure_title) : finding_title(*finding);
 }
 
 std::vector<std::string> SuiteReport::tests_blocked_by(const SuiteProblem& problem) const {

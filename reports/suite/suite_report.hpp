@@ -60,6 +60,8 @@ struct SuiteTest {
   std::string_view topic, name, title, story, source, advice;  // see suite::Test
   std::vector<SuiteVariant> variants = {};                     // never empty
   double seconds = 0;                                          // of its share of all runs
+  std::string_view failure_title = {};                         // see suite::Failure
+  std::vector<std::string_view> failure_kinds = {};
 
   // The first of the variants that give the test its state.
   [[nodiscard]] const SuiteVariant& leading_variant() const;
@@ -95,7 +97,10 @@ struct SuiteReport {
   // Null if no test explains the problem, or if the test has not failed.
   [[nodiscard]] const SuiteTest* test_of(const SuiteProblem& problem) const;
   [[nodiscard]] const SuiteProblem* problem_of(const SuiteTest& test) const;
-  [[nodiscard]] std::string_view title_of(const SuiteProblem& problem) const;
+  // Null if the report does not list it.
+  [[nodiscard]] const CampaignFinding* finding_of(const SuiteProblem& problem) const;
+  // What went wrong, in plain words: "A node voted twice in one term". It is escaped.
+  [[nodiscard]] std::string title_of(const SuiteProblem& problem) const;
   [[nodiscard]] std::vector<std::string> tests_blocked_by(const SuiteProblem& problem) const;
   // "3 problems; fix them in this order"
   [[nodiscard]] std::string problems_text() const;

@@ -146,6 +146,8 @@ reports::SuiteReport suite_results(const SuiteCases& cases, const std::string& c
   for (const suite::Topic& topic : suite::topics()) {
     for (const suite::Test& test : topic.tests) {
       reports::SuiteTest result{topic.title, test.name, test.title, test.story, test.source, test.advice};
+      result.failure_title = test.failure.title;
+      result.failure_kinds = test.failure.kinds;
       for (const std::string& variant : test.variants) {
         std::vector<const SuiteCase*> own;
         for (const SuiteCase& one : cases) {

@@ -65,6 +65,7 @@ Topic client_tests() {
   const std::vector<Test> tests{
       {.name = "replaced-write",
        .title = "A replaced write is not acknowledged",
+       .failure = {"A write was acknowledged although another had replaced it", missing_writes()},
        .story = "Clients wait at a leader that is deposed, and other writes are committed at their indexes. That "
                 "leader may win again.",
        .source = "Raft paper, section 8",
@@ -74,6 +75,7 @@ Topic client_tests() {
        .harms = {Harm::wrong_data}},
       {.name = "surviving-write",
        .title = "A write that survives is not refused",
+       .failure = {"A write was refused, and yet took effect", {"failed-write"}},
        .story = "A client waits at a leader that is deposed. The successor commits its write.",
        .source = "Raft paper, section 8",
        .advice = "Look at what waiting clients are told when their leader steps down or installs a snapshot.",
@@ -82,6 +84,7 @@ Topic client_tests() {
        .harms = {Harm::wrong_data}},
       {.name = "retried-write",
        .title = "A retried write is applied once",
+       .failure = {"A retried write was applied twice", {"double-apply"}},
        .story = "The answer to a forwarded write is lost. A snapshot or an election may come before the retry.",
        .source = "Ongaro's thesis, section 6.3",
        .advice = "Look at how duplicates are recognised, and at whether snapshots have that table.",

@@ -147,6 +147,7 @@ Topic durability_tests() {
   const std::vector<Test> tests{
       {.name = "synced-write",
        .title = "A write is synced before it counts",
+       .failure = {"A write of a bare majority went missing after a power loss", missing_writes()},
        .story = "A bare majority has a write. One of the two loses power, and then forms a majority with the "
                 "third node.",
        .source = "Ongaro's thesis, section 3.8",
@@ -156,6 +157,7 @@ Topic durability_tests() {
        .script = synced_write},
       {.name = "synced-compaction",
        .title = "Writes after a snapshot are durable",
+       .failure = {"A write went missing after a snapshot and a power loss", missing_writes()},
        .story = "A node takes or installs a snapshot, is one of a bare majority for a write, and loses power.",
        .source = "Ongaro's thesis, section 5.1",
        .advice = "Look at whether new files and their directory are synced before the old ones are dropped.",
@@ -164,6 +166,7 @@ Topic durability_tests() {
        .relies_on = {"synced-write"}},
       {.name = "synced-truncation",
        .title = "Writes after a truncation are durable",
+       .failure = {"A write went missing after a truncation and a power loss", missing_writes()},
        .story = "A node's uncommitted entries are replaced. It is one of a bare majority for a write, and loses "
                 "power.",
        .source = "Ongaro's thesis, section 3.8",
@@ -173,6 +176,7 @@ Topic durability_tests() {
        .relies_on = {"synced-write"}},
       {.name = "torn-write",
        .title = "Recovery leaves a sound log",
+       .failure = {"Recovery from a torn write led to wrong data", wrong_data()},
        .story = "A node loses power five to twelve times, until a write is torn. It takes another write after each "
                 "loss, and then restarts.",
        .source = "Ongaro's thesis, section 3.8",
@@ -182,6 +186,7 @@ Topic durability_tests() {
        .relies_on = {"synced-write"}},
       {.name = "crash-point",
        .title = "A node recovers from a crash at any file call",
+       .failure = {"A crash between two file calls led to wrong data", wrong_data()},
        .story = "A node is killed or loses power at each file call in turn, while it installs a snapshot, compacts its "
                 "log or truncates it.",
        .source = "Ongaro's thesis, section 5.1",
@@ -193,6 +198,7 @@ Topic durability_tests() {
        .relies_on = {"synced-write", "synced-compaction", "synced-truncation", "stale-tail", "snapshot-install"}},
       {.name = "failed-write",
        .title = "A failed disk write does not count",
+       .failure = {"A failed disk write led to wrong data", wrong_data()},
        .story = "A node's disk refuses writes for a moment. It is one of a bare majority and restarts, or has several "
                 "requests in flight.",
        .source = "Ongaro's thesis, section 3.8",

@@ -88,6 +88,7 @@ Topic late_message_tests() {
   const std::vector<Test> tests{
       {.name = "late-append",
        .title = "A late append does no harm",
+       .failure = {"A late append or reply led to wrong data", wrong_data()},
        .story = "A request with one write, or its reply, arrives after later writes were committed.",
        .source = "Raft paper, figure 2",
        .advice = "Look at whether a follower truncates its log without a conflict, and at what an old reply "
@@ -98,6 +99,7 @@ Topic late_message_tests() {
        .minor_variants = {"message-2", "applied", "new-leader"}},
       {.name = "late-catch-up",
        .title = "A late message of a catch-up does no harm",
+       .failure = {"A late message of a catch-up led to wrong data", wrong_data()},
        .story = "One message to or from a follower that is catching up arrives after the rest.",
        .source = "Raft paper, section 5.5",
        .advice = "Look at whether an old request or refusal moves an index backwards.",
@@ -107,6 +109,7 @@ Topic late_message_tests() {
        .minor_variants = {"message-2+new-leader"}},
       {.name = "late-snapshot",
        .title = "A late snapshot does no harm",
+       .failure = {"A late message of a snapshot led to wrong data", wrong_data()},
        .story = "A snapshot, a chunk of it or a reply arrives after the follower has gone beyond it.",
        .source = "Raft paper, figure 13",
        .advice = "Look at what a follower does with a snapshot that is older than its state, or its log.",
@@ -116,6 +119,7 @@ Topic late_message_tests() {
        .minor_variants = {"message-2", "new-leader"}},
       {.name = "late-forward",
        .title = "A late forwarded write is applied at most once",
+       .failure = {"A late forwarded write led to wrong data", wrong_data()},
        .story = "A write that a follower has forwarded reaches the leader after the follower has retried it or "
                 "given up.",
        .source = "Ongaro's thesis, section 6.3",
@@ -125,6 +129,7 @@ Topic late_message_tests() {
        .harms = {Harm::wrong_data}},
       {.name = "broken-exchange",
        .title = "A catch-up can resume",
+       .failure = {"A node never caught up after its catch-up broke off", {"lag"}},
        .story = "A catch-up breaks off after a few messages. A restart, a newer snapshot or another leader may "
                 "follow.",
        .source = "Raft paper, figure 13",

@@ -113,6 +113,7 @@ Topic membership_tests() {
   const std::vector<Test> tests{
       {.name = "two-changes",
        .title = "Members change one at a time",
+       .failure = {"Two member changes at once led to wrong data", wrong_data()},
        .story = "A leader that is cut off is asked to remove both followers.",
        .source = "Ongaro's thesis, section 4.1",
        .advice = "Look at whether a change is refused while another is uncommitted.",
@@ -122,6 +123,7 @@ Topic membership_tests() {
        .relies_on = {"overwritten-change", "minority"}},
       {.name = "early-change",
        .title = "No change comes before a term's first commit",
+       .failure = {"A member change at the start of a term led to wrong data", wrong_data()},
        .story = "Two successive leaders of four voters are each asked to remove the other.",
        .source = "Ongaro, \"bug in single-server membership changes\", raft-dev, 2015",
        .advice = "Look at whether a new leader refuses changes until it has committed an entry of its term.",
@@ -131,6 +133,7 @@ Topic membership_tests() {
        .relies_on = {"overwritten-change", "minority"}},
       {.name = "overwritten-change",
        .title = "An overwritten change is undone",
+       .failure = {"The nodes disagree on the members after a change was overwritten", {"different-members"}},
        .story = "A change reaches only the leader, which may take a snapshot or restart. Its successor overwrites"
                 " it.",
        .source = "Ongaro's thesis, section 4.1",
@@ -140,6 +143,7 @@ Topic membership_tests() {
        .harms = damage_or_stalls()},
       {.name = "removed-voter",
        .title = "A removal leaves one majority",
+       .failure = {"The removal of a voter led to wrong data", wrong_data()},
        .story = "The leader reaches one follower, and is asked to remove that follower or itself.",
        .source = "Ongaro's thesis, section 4.2.2",
        .advice = "Look at whether a node that is being removed counts toward a majority, and at when a leader "
@@ -150,6 +154,7 @@ Topic membership_tests() {
        .relies_on = {"overwritten-change", "minority"}},
       {.name = "missed-change",
        .title = "A returning node learns the members",
+       .failure = {"The nodes disagree on the members after one of them missed a change", {"different-members"}},
        .story = "A member joins while a follower is down. That follower returns by the log or by a snapshot.",
        .source = "Ongaro's thesis, section 5.1",
        .advice = "Look at whether a snapshot carries the configuration, and at whether it is restored.",
@@ -158,6 +163,7 @@ Topic membership_tests() {
        .harms = damage_or_stalls()},
       {.name = "unwritten-change",
        .title = "A change that was not written has no effect",
+       .failure = {"The cluster did not recover from a member change that was not written", no_recovery()},
        .story = "The disk of a leader refuses the entry by which it removes itself.",
        .source = "Ongaro's thesis, section 4.1",
        .advice = "Look at whether the configuration changes before its entry is in the log.",

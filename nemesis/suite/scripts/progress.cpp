@@ -98,6 +98,7 @@ Topic progress_tests() {
   const std::vector<Test> tests{
       {.name = "failed-transfer",
        .title = "A failed transfer ends",
+       .failure = {"The cluster did not recover from a failed transfer of leadership", no_recovery()},
        .story = "The order to take over is lost, or arrives after the leader has given up.",
        .source = "Ongaro's thesis, section 3.10",
        .advice = "Look at whether a transfer has a deadline, after which the leader takes writes again.",
@@ -107,6 +108,7 @@ Topic progress_tests() {
        .minor_variants = {"late"}},
       {.name = "repeated-transfer",
        .title = "A transfer ends with its leader's term",
+       .failure = {"The cluster did not recover after its leader was deposed in a transfer", no_recovery()},
        .story = "A leader is deposed while several transfers wait for a follower. Later it is elected again.",
        .source = "Ongaro's thesis, section 3.10",
        .advice = "Look at whether a leader that steps down forgets its transfer.",
@@ -115,6 +117,7 @@ Topic progress_tests() {
        .harms = stalls()},
       {.name = "absent-heir",
        .title = "A transfer to an absent node ends",
+       .failure = {"The cluster did not recover from a transfer while a follower was away", no_recovery()},
        .story = "The leader is asked to hand over while a follower is cut off.",
        .source = "Ongaro's thesis, section 3.10",
        .advice = "Look at whether a transfer has a deadline, and at what it leaves behind.",
@@ -123,6 +126,7 @@ Topic progress_tests() {
        .harms = stalls()},
       {.name = "any-majority",
        .title = "Any majority makes progress",
+       .failure = {"A connected majority served no write", no_recovery()},
        .story = "Two nodes with unequal logs and terms are left alone, also after a time in which the leader "
                 "could only send.",
        .source = "Raft paper, section 5.6",

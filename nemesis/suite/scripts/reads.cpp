@@ -120,6 +120,7 @@ Topic read_tests() {
   const std::vector<Test> tests{
       {.name = "new-leader-read",
        .title = "A new leader waits for its first commit",
+       .failure = {"A new leader served a stale read", stale_reads()},
        .story = "A new leader is asked for a write that its predecessor has acknowledged, and that it does not "
                 "know to be committed.",
        .source = "Ongaro's thesis, section 6.4",
@@ -129,6 +130,7 @@ Topic read_tests() {
        .harms = {Harm::wrong_data}},
       {.name = "old-leader-read",
        .title = "A deposed leader serves no read",
+       .failure = {"A deposed leader served a stale read", stale_reads()},
        .story = "A leader that is cut off or paused is asked for a write of its successor.",
        .source = "Ongaro's thesis, section 6.4",
        .advice = "Look at how a leader confirms that it still leads before it answers.",
@@ -137,6 +139,7 @@ Topic read_tests() {
        .harms = {Harm::wrong_data}},
       {.name = "old-replies",
        .title = "Old replies confirm no read",
+       .failure = {"A read was stale after old replies reached a deposed leader", stale_reads()},
        .story = "Replies from before an election reach the old leader after a read has begun.",
        .source = "Ongaro's thesis, section 6.4",
        .advice = "Look at whether a reply counts only for reads that began before its request was sent.",
@@ -146,6 +149,7 @@ Topic read_tests() {
        .relies_on = {"old-leader-read"}},
       {.name = "follower-read",
        .title = "A follower reads only what is current",
+       .failure = {"A follower served a stale read", stale_reads()},
        .story = "A follower is asked for a write that it has not received.",
        .source = "Ongaro's thesis, section 6.4",
        .advice = "Look at whether each read asks for its own read index, and waits until that is applied.",
@@ -154,6 +158,7 @@ Topic read_tests() {
        .harms = {Harm::wrong_data}},
       {.name = "lease",
        .title = "A lease is respected",
+       .failure = {"A read was stale after a follower challenged the leader", stale_reads()},
        .story = "A follower asks for votes while the leader's lease may still run: after one link is cut, a voter"
                 " restarts, or a transfer.",
        .source = "Ongaro's thesis, section 6.4.1",

@@ -148,6 +148,7 @@ Topic replication_tests() {
   const std::vector<Test> tests{
       {.name = "figure-8",
        .title = "Entries of old terms are not committed by count",
+       .failure = {"Copying entries of an old term to a majority led to wrong data", wrong_data()},
        .story = "A leader copies entries of its earlier term to a majority, and is lost. A rival with a newer "
                 "entry may still win.",
        .source = "Raft paper, section 5.4.2",
@@ -157,6 +158,7 @@ Topic replication_tests() {
        .relies_on = {"older-log"}},
       {.name = "lost-at-commit",
        .title = "Only acknowledged entries count",
+       .failure = {"A write went missing when its leader was lost", missing_writes()},
        .story = "The leader takes more writes while a request is in flight, gets its reply, and is lost.",
        .source = "Raft paper, section 5.3",
        .advice = "Look at how a reply sets the follower's match index, and at when a client is answered.",
@@ -164,6 +166,7 @@ Topic replication_tests() {
        .script = lost_at_commit},
       {.name = "old-acknowledgement",
        .title = "An acknowledgement counts only in its term",
+       .failure = {"An acknowledgement from an earlier term led to wrong data", wrong_data()},
        .story = "A follower acknowledges entries that the leader then loses. That leader is elected again, with "
                 "new entries at those indexes.",
        .source = "Raft paper, figure 2",
@@ -173,6 +176,7 @@ Topic replication_tests() {
        .relies_on = {"minority", "lost-at-commit"}},
       {.name = "stale-tail",
        .title = "A follower applies only what matches",
+       .failure = {"The uncommitted entries of a deposed leader led to wrong data", wrong_data()},
        .story = "A deposed leader returns with uncommitted entries, which the log or a snapshot must replace.",
        .source = "Raft paper, section 5.3",
        .advice = "Look at the consistency check, the truncation on disk, and the bound on a follower's commit "
@@ -185,6 +189,7 @@ Topic replication_tests() {
        .relies_on = {"older-log", "old-leader"}},
       {.name = "chain-of-leaders",
        .title = "Logs agree after a chain of short terms",
+       .failure = {"A chain of short terms led to wrong data", wrong_data()},
        .story = "Three leaders in a row take writes, and each is lost after a few messages.",
        .source = "Raft paper, figure 7",
        .advice = "Look at how a leader finds the last entry that a follower shares with it.",
@@ -194,6 +199,7 @@ Topic replication_tests() {
        .relies_on = {"older-log", "figure-8", "lost-at-commit", "stale-tail"}},
       {.name = "snapshot-install",
        .title = "A snapshot brings the whole state",
+       .failure = {"A snapshot left a node with wrong data", wrong_data()},
        .story = "A follower misses writes and a deletion, and returns after the others have compacted their logs.",
        .source = "Raft paper, section 7",
        .advice = "Look at whether a snapshot has the state of its index, and replaces all that the follower had.",

@@ -16,6 +16,17 @@ inline Harms any_harm() {
   return {Harm::two_leaders, Harm::lost_term, Harm::wrong_data, Harm::stall, Harm::lag, Harm::crash};
 }
 
+// The kinds of findings for which a title holds; see Failure.
+using FindingKinds = std::vector<std::string_view>;
+inline FindingKinds stale_reads() { return {"stale-read", "inversion", "lost-element"}; }
+// A loss that cannot be proved is reported as a stale read.
+inline FindingKinds missing_writes() { return {"stale-read", "inversion", "lost-element", "lost-write"}; }
+inline FindingKinds wrong_data() {
+  return {"stale-read",   "inversion",     "lost-element", "lost-write",     "diverged",  "double-apply",
+          "failed-write", "never-written", "lost-update",  "cas-impossible", "reordered", "no-legal-order"};
+}
+inline FindingKinds no_recovery() { return {"stalled", "no-failover"}; }
+
 Topic basic_tests();
 Topic election_tests();
 Topic replication_tests();

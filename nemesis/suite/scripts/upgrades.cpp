@@ -71,6 +71,7 @@ Topic upgrade_tests() {
   const std::vector<Test> tests{
       {.name = "upgrade",
        .title = "A rolling upgrade keeps the data and the service",
+       .failure = {"A rolling upgrade led to wrong data", wrong_data()},
        .story = "The nodes move to the next version one by one. Meanwhile each version leads, and brings the other up "
                 "to date. Then all restart.",
        .source = "the system's own promise",
@@ -80,6 +81,7 @@ Topic upgrade_tests() {
        .harms = any_harm()},
       {.name = "rollback",
        .title = "An upgrade can be rolled back",
+       .failure = {"An upgrade and its rollback led to wrong data", wrong_data()},
        .story = "All nodes are upgraded and store data. Then they return to the old version one by one.",
        .source = "the system's own promise",
        .advice = "Look at whether the old version can read what the new one stores.",

@@ -165,7 +165,7 @@ bool contains(const std::string& text, std::string_view part) { return text.find
 
 TEST(BrokenRule, LeadsThePageAndLinksToTheAnomaly) {
   const markup::Document page = parsed(run_page(figure_8()));
-  EXPECT_EQ(texts(page, "h1"), Texts{"✗ " + std::string(info_of(RaftRule::commit_of_its_term).title)});
+  EXPECT_EQ(texts(page, "h1"), Texts{"✗ " + std::string(info_of(RaftRule::commit_of_its_term).failure)});
   EXPECT_EQ(texts(page, "h2").at(0), "Messages");
   EXPECT_EQ(page.all("a").at(0)->attributes.at("href"), "#others");
   EXPECT_NE(page.by_id("others"), nullptr);
@@ -178,7 +178,7 @@ TEST(BrokenRule, EveryFormatHasTheTitleTheAdviceTheMessageAndTheCaveat) {
     const RunWithRule run(violation);
     for (const std::string& text : {render_terminal(run.input, {}), render_markdown(run.input), render_junit(run.input),
                                     render_html(run.input), suite_page(violation)}) {
-      EXPECT_TRUE(contains(text, info_of(RaftRule::commit_of_its_term).title));
+      EXPECT_TRUE(contains(text, info_of(RaftRule::commit_of_its_term).failure));
       EXPECT_TRUE(contains(text, "Look at where the leader"));
       EXPECT_TRUE(contains(text, "POST /raft/append"));
       EXPECT_EQ(contains(text, "recognised by their names"), is_guess);

@@ -1,0 +1,29 @@
+// The titles of findings: what went wrong, in plain words. Pure.
+//
+// A title is derived from the class and the cause alone, since that is all that stored results have. It is escaped.
+#pragma once
+
+#include <faultline/campaign_report.hpp>
+
+#include <string>
+#include <string_view>
+
+namespace faultline::reports {
+
+// "A follower served a stale read", "A node crashed"
+std::string finding_title(std::string_view finding_class, std::string_view cause);
+std::string finding_title(const CampaignFinding& finding);
+std::string finding_title(const CampaignGone& finding);
+// From a signature such as "one-vote, across a restart": "A node voted twice in one term, across a restart".
+std::string broken_rule_title(std::string_view signature);
+
+// What tells findings with one title apart, such as the place of a crash; empty if the title says it all.
+std::string finding_detail(std::string_view finding_class, std::string_view cause);
+// The title, followed by that detail if there is one. It is for lists that show no sentence.
+std::string distinct_title(std::string_view finding_class, std::string_view cause);
+
+// Its class, except that `diverged` and `invariant` are narrowed to "lag", "different-members", "two-leaders",
+// "lost-term" or "lost-commit" where that is what they are.
+std::string_view finding_kind(const CampaignFinding& finding);
+
+}  // namespace faultline::reports
