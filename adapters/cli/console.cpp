@@ -94,7 +94,7 @@ Console::Console(const Settings& settings)
       quiet_(settings.flag("quiet")),
       verbose_(settings.flag("verbose")),
       terminal_(::isatty(STDERR_FILENO) == 1 && environment("TERM") != "dumb"),
-      style_{.colour = wants_colour(settings.text("color")), .utf8 = has_utf8()} {}
+      style_{.colour = wants_colour(settings.text("color")), .utf8 = has_utf8(), .verbose = verbose_} {}
 
 Console::~Console() { erase_line(); }
 

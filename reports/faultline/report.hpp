@@ -207,6 +207,7 @@ std::string contradiction(const ReportInput& input);
 struct TerminalStyle {
   bool colour = false;
   bool utf8 = true;
+  bool verbose = false;
 };
 std::string render_terminal(const ReportInput& input, const TerminalStyle& style);
 std::string render_verdict_json(const ReportInput& input);  // also what --json prints
