@@ -10,6 +10,7 @@
 #include "adapters/platform/read_file.hpp"
 #include "engine.hpp"
 #include "ledger/run_options.hpp"
+#include "reports/finding_title.hpp"
 
 namespace faultline::campaign {
 
@@ -29,14 +30,15 @@ fs::path proved_file(const CampaignFolder& folder, const RunSpec& run) {
 
 }  // namespace
 
-// Of each kind the first; the page has all.
+// It names the first run of each finding. The result tells the finding in full.
 void CampaignEngine::tell_failure(const Job& job) {
   has_news_ = true;
   if (tally_.is_known(job.record)) return;
   ++failed_;
   for (const Sighting& seen : tally_.identify(job.record)) {
     if (seen.known.is_accepted) continue;
-    const std::string text = fmt::format("{}  {}", job.spec->id, harmless_line(clip(seen.finding.sentence, 300)));
+    const std::string text =
+        fmt::format("{} (run {})", reports::finding_title(seen.finding.detector, seen.finding.cause), job.spec->id);
     if (told_.insert(seen.id).second) {
       console_.note("✗ " + text);
     } else {

@@ -141,13 +141,17 @@ std::string signature_of(const RuleViolation& violation) {
   return violation.rule + endings.at(static_cast<std::size_t>(violation.interruption));
 }
 
-std::string advice_for(const RuleViolation& violation) {
+std::string_view where_to_look(const RuleViolation& violation) {
   const RaftRuleInfo& rule = *find_raft_rule(violation.rule);
   const std::array<std::string_view, 4> advice{
       rule.advice, "Look at what a node stores before it answers, and at what it reads when it starts.",
       "Look at whether a node syncs its files and their directory before it answers.",
       "Look at what a node answers after a write to its disk has failed."};
-  return fmt::format("{}. {}", rule.source, advice.at(static_cast<std::size_t>(violation.interruption)));
+  return advice.at(static_cast<std::size_t>(violation.interruption));
+}
+
+std::string advice_for(const RuleViolation& violation) {
+  return fmt::format("{}. {}", find_raft_rule(violation.rule)->source, where_to_look(violation));
 }
 
 }  // namespace faultline

@@ -47,8 +47,9 @@ const RaftRuleInfo* find_raft_rule(std::string_view id);
 
 // "one-vote", or "one-vote, across a power loss".
 std::string signature_of(const RuleViolation& violation);
-// "Raft paper, section 5.2. Look at …". After an interruption it points to the storage, and not to the comparison.
-// REQUIRES: its rule exists.
+// "Look at …". After an interruption it points to the storage, and not to the comparison. REQUIRES: its rule exists.
+std::string_view where_to_look(const RuleViolation& violation);
+// "Raft paper, section 5.2. Look at …". REQUIRES: its rule exists.
 std::string advice_for(const RuleViolation& violation);
 
 }  // namespace faultline

@@ -23,8 +23,6 @@ inline void open_table(HtmlWriter& html, std::string_view kind = {}) {
 
 inline void close_table(HtmlWriter& html) { html.close("tbody").close("table").close("div"); }
 
-std::string hunt_for_terminal(const CampaignReport& report);
-
 // One row for each finding of a hunt.
 void write_findings_overview(HtmlWriter& html, const CampaignReport& report);
 // The details of the findings of one group.

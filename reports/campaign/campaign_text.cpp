@@ -1,4 +1,4 @@
-// summary.md, junit.xml, annotations and the last lines on a terminal, for a campaign. The escapes are those of the single run's formats:
+// summary.md, junit.xml and annotations, for a campaign or hunt. The escapes are those of the single run's formats:
 // code spans longer than any run of backticks in them, XML without what XML 1.0 forbids, workflow commands without line breaks.
 #include <fmt/format.h>
 
@@ -6,9 +6,11 @@
 #include <set>
 #include <string>
 
-#include "campaign_parts.hpp"
+#include "campaign_lines.hpp"
 #include "campaign_words.hpp"
 #include "changes.hpp"
+#include "finding_title.hpp"
+#include "history/base/phrases.hpp"
 #include "properties/property_list.hpp"
 #include "text/escapes.hpp"
 #include "words.hpp"
@@ -29,10 +31,6 @@ std::string command_text(std::string_view text, bool is_property) { return workf
 
 std::string annotation(std::string_view level, std::string_view title, std::string_view message) {
   return fmt::format("::{} title={}::{}\n", level, command_text(title, true), command_text(message, false));
-}
-
-std::string title_of(const CampaignFinding& f) {
-  return fmt::format("{} on {} × {}", cause_text(f.cause, f.anomaly), f.target, f.workload);
 }
 
 const CampaignFinding* finding_of(const CampaignReport& report, const CampaignCell& cell) {
@@ -63,9 +61,10 @@ std::string case_result(const CampaignReport& report, const CampaignCell& cell) 
   if (cell.broken > 0)
     return fmt::format("      <error type=\"harness\" message=\"{} of {} runs broke\"/>\n", cell.broken, cell.runs);
   if (cell.unknown + cell.not_run > 0)
-    return fmt::format("      <skipped message=\"{} undecided, {} not done\"/>\n", cell.unknown, cell.not_run);
+    return fmt::format("      <skipped message=\"not tested: {} without a verdict, {} not done\"/>\n", cell.unknown,
+                       cell.not_run);
   if (cell.known > 0)
-    return fmt::format("      <system-out>{} of {} runs with a known failure</system-out>\n", cell.known, cell.runs);
+    return fmt::format("      <system-out>{} of {} runs with a known finding</system-out>\n", cell.known, cell.runs);
   return {};
 }
 
@@ -78,35 +77,51 @@ std::string notes_text(std::string_view title, const std::vector<CampaignRunNote
   return text;
 }
 
+// The findings leave most of the summary to the rest.
 std::string findings_text(const CampaignReport& report) {
-  if (report.findings.empty()) return {};
-  std::string text =
-      "\n### Failures\n\n| | cause | target × workload | seen | what | repeat |\n|---|---|---|---|---|---|\n";
-  for (std::size_t i = 0; i < std::min(report.findings.size(), most_summarised); ++i) {
-    const CampaignFinding& f = report.findings[i];
-    std::string state = state_text(f);
-    if (f.state == FindingState::overdue || f.state == FindingState::known) state += " until " + f.until;
-    text +=
-        fmt::format("| {} | {} | {} | {} | {}{} | {} |\n", as_prose(state), as_code(cause_text(f.cause, f.anomaly)),
-                    as_prose(f.target + " × " + f.workload), rate_text(f), as_prose(cut(f.sentence, 200)),
-                    f.first_failing.empty() ? "" : as_prose(" First failing: " + f.first_failing), as_code(f.repro));
+  const std::vector<const CampaignFinding*> findings = findings_in(report, FindingGroup::unmatched);
+  std::string text;
+  std::size_t shown = 0;
+  for (const CampaignFinding* finding : findings) {
+    if (shown == most_summarised || text.size() > longest_markdown / 3) break;
+    text += fmt::format("\n### {} ✗ {}\n\n{}\n\n{}", ++shown,
+                        prose(finding_title(*finding) + state_suffix(report, *finding)),
+                        prose(join(account_lines(report, *finding), " ")), block(harmless(finding->repro) + "\n"));
   }
-  if (report.findings.size() > most_summarised)
-    text += fmt::format("\nand {} more\n", report.findings.size() - most_summarised);
-  if (!report.folder.empty())
+  if (shown < findings.size()) text += fmt::format("\nand {} more\n", findings.size() - shown);
+  if (shown > 0 && !report.folder.empty())
     text += fmt::format("\nThe commands expect the results in {}. Those in its index.html follow it to any place.\n",
                         as_code(report.folder));
   return text;
 }
 
+std::string first_lines_text(std::vector<MarkedLine> lines) {
+  if (const std::size_t all = lines.size(); all > most_lines) {
+    lines.resize(most_lines);
+    lines.push_back({"–", fmt::format("and {} more", all - most_lines)});
+  }
+  return lines_for_markdown(lines);
+}
+
+// What the terminal says, in the same order.
+std::string first_screen(const CampaignReport& report, const std::vector<Property>& checks) {
+  std::vector<std::string> counts;
+  for (const MarkedLine& count : check_counts(checks)) counts.push_back(fmt::format("{} {}", count.glyph, count.text));
+  const std::string tested = "\n" + prose(join(counts, " · ")) + "\n" + first_lines_text(limit_lines(report, checks));
+  const std::string findings = findings_text(report) + first_lines_text(old_finding_lines(report));
+  const std::string opening =
+      fmt::format("## {}\n\n{}\n\n{}\n", as_prose(campaign_headline(report)),
+                  as_prose(date_and_commit(report.utc, report.commit)), as_prose(campaign_sentence(report)));
+  return opening +
+         (report.comparison ? changes_for_markdown(changes_of(report)) + findings + tested : tested + findings);
+}
+
 }  // namespace
 
 std::string render_campaign_markdown(const CampaignReport& report) {
-  std::string text = "## " + as_prose(campaign_headline(report)) + "\n\n" + as_prose(campaign_sentence(report)) + "\n";
-  text += "\n" + as_prose(date_and_commit(report.utc, report.commit)) + "\n" + changes_for_markdown(changes_of(report));
-  text += "\n" + properties_for_markdown(campaign_properties(report));
-  text += findings_text(report);
-  std::vector<std::string> parts;
+  const std::vector<Property> checks = campaign_properties(report);
+  std::string text = first_screen(report, checks) + "\n<details><summary>Details</summary>\n";
+  std::vector<std::string> parts{"\n### Checks\n\n" + properties_for_markdown(checks)};
   if (report.hunt && !report.hunt->situations.empty()) {
     std::string& table = parts.emplace_back("\n### Situations\n\n| situation | seen |\n|---|---|\n");
     for (const HuntSituation& one : report.hunt->situations)
@@ -122,8 +137,8 @@ std::string render_campaign_markdown(const CampaignReport& report) {
   if (!report.gone.empty()) {
     std::string gone = "\n### Not seen this time\n\n";
     for (const CampaignGone& g : report.gone)
-      gone += fmt::format("- {} {}: not seen in {}\n", as_code(cause_text(g.cause, g.anomaly)),
-                          as_prose(g.target + " × " + g.workload), counted(g.runs, "run"));
+      gone += fmt::format("- {} {}: not seen in {}\n", prose(distinct_title(g.anomaly, g.cause)),
+                          as_prose("(" + g.target + " × " + g.workload + ")"), counted(g.runs, "run"));
     parts.push_back(gone);
   }
   std::string cells = "\n### Matrix\n\n| target | workload | faults | runs |\n|---|---|---|---|\n";
@@ -131,16 +146,17 @@ std::string render_campaign_markdown(const CampaignReport& report) {
     cells += fmt::format("| {} | {} | {} | {} |\n", as_code(c.target), as_code(c.workload),
                          as_code(mix_text(report, c.nemesis)), cell_text(c));
   parts.push_back(cells +
-                  "\n✓ valid, ✗ violated, k known failure, ? undecided, ! broken, ○ faults had no effect, – not run\n");
+                  "\n✓ passed, ✗ a finding, k a known finding, ? no verdict, ! broke, ○ a fault had no effect, "
+                  "– not done\n");
   parts.push_back(notes_text("Broken runs", report.broken));
-  parts.push_back(notes_text("Undecided runs", report.unknowns));
+  parts.push_back(notes_text("Runs without a verdict", report.unknowns));
   bool left_out = false;
   for (const std::string& part : parts) {
     const bool fits = text.size() + part.size() + 100 <= longest_markdown;
     left_out = left_out || !fits;
     if (fits) text += part;
   }
-  return text + (left_out ? "\nThe rest is in index.html.\n" : "");
+  return text + (left_out ? "\nThe rest is in index.html.\n" : "") + "\n</details>\n";
 }
 
 std::string render_campaign_junit(const CampaignReport& report) {
@@ -187,10 +203,11 @@ std::string render_campaign_junit(const CampaignReport& report) {
 
 std::string render_campaign_annotations(const CampaignReport& report) {
   std::vector<std::string> lines;
-  for (const CampaignFinding& f : report.findings) {
-    if (f.state == FindingState::known) continue;
-    lines.push_back(
-        annotation("error", fmt::format("{}: {}", state_text(f), title_of(f)), f.sentence + " — " + f.repro));
+  for (const FindingGroup group : {FindingGroup::unmatched, FindingGroup::matched}) {
+    for (const CampaignFinding* f : findings_in(report, group)) {
+      const std::string title = fmt::format("{}: {}{}", f->target, finding_title(*f), state_suffix(report, *f));
+      lines.push_back(annotation("error", title, f->sentence + " — " + f->repro));
+    }
   }
   if (report.shard.empty()) {
     for (const CampaignCanary& c : report.canaries) {
@@ -209,31 +226,6 @@ std::string render_campaign_annotations(const CampaignReport& report) {
   if (lines.size() > shown)
     text += annotation("error", campaign_headline(report), fmt::format("and {} more", lines.size() - shown));
   return text;
-}
-
-std::string render_campaign_terminal(const CampaignReport& report, bool utf8) {
-  if (report.hunt) return utf8 ? hunt_for_terminal(report) : to_ascii(hunt_for_terminal(report));
-  std::string text = campaign_headline(report) + "\n" + spoken(campaign_sentence(report)) + "\n";
-  constexpr std::size_t most_blocks = 5;
-  std::size_t blocks = 0;
-  for (const CampaignFinding& f : report.findings) {
-    if (f.state == FindingState::known || ++blocks > most_blocks) continue;
-    text += fmt::format("{}  {}  {}  {}\n  {}\n  {}\n", state_text(f), f.id, outside(title_of(f)), rate_text(f),
-                        spoken(f.sentence), spoken(f.repro));
-    if (!f.first_failing.empty()) text += fmt::format("  first failing version: {}\n", outside(f.first_failing));
-  }
-  if (blocks > most_blocks) text += fmt::format("and {} more\n", blocks - most_blocks);
-  for (const CampaignCanary& c : report.canaries) {
-    if (report.shard.empty() && c.found == 0)
-      text += fmt::format("expected finding {} {}: expected {}{}\n", outside(c.name), canary_word(c),
-                          outside(c.expected), c.otherwise.empty() ? "" : "; instead: " + outside(c.otherwise));
-  }
-  if (campaign_counts(report).canaries_missed > 0) text += std::string(advice_on_planted_bugs) + "\n";
-  if (blocks > 0) text += "\n";
-  text += properties_for_terminal(campaign_properties(report));
-  for (std::size_t i = 0; i < std::min(report.broken.size(), most_blocks); ++i)
-    text += fmt::format("broken  {}  {}\n", outside(report.broken[i].run), spoken(report.broken[i].text));
-  return utf8 ? text : to_ascii(text);
 }
 
 std::string render_behaviours(const std::vector<CampaignBehaviour>& behaviours) {

@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <set>
 
 #include "words.hpp"
 
@@ -140,8 +141,9 @@ std::vector<std::string> campaign_excuses(const CampaignReport& report) {
 }
 
 std::string frequency_text(const HuntSituation& situation) {
-  if (situation.times == 0) return "never" + (situation.lack.empty() ? "" : ": " + outside(situation.lack, 200));
+  if (situation.times == 0) return "not seen" + (situation.lack.empty() ? "" : ": " + outside(situation.lack, 200));
   std::string text = situation.times == 1 ? "once" : grouped(situation.times) + " times";
+  if (situation.name != leader_change_situation) text.insert(0, "at least ");
   if (situation.calls > 0)
     text += fmt::format("; struck at {} of {} {}", situation.calls_struck,
                         situation.knows_all_calls ? "its" : "at least", counted(situation.calls, "file call"));
@@ -157,23 +159,113 @@ std::string_view verdict_tone(const CampaignReport& report) {
 
 namespace {
 
-// "3 failures, 1 new, 2 matching known issues"
-std::string failures_text(const CampaignReport& report, std::size_t failures) {
+// "3 findings, 1 new, 2 matching known issues". Without an earlier result, none is called new.
+std::string findings_phrase(const CampaignReport& report, std::size_t findings) {
   std::size_t fresh = 0, matched = 0;
   for (const CampaignFinding& finding : report.findings) {
     if (group_of(finding) == FindingGroup::matched) {
       ++matched;
-    } else if (finding.state == FindingState::fresh) {
+    } else if (finding.state == FindingState::fresh && !report.nights.empty()) {
       ++fresh;
     }
   }
-  const auto share = [failures](std::size_t count, std::string_view what) -> std::string {
+  const auto share = [findings](std::size_t count, std::string_view what) -> std::string {
     if (count == 0) return {};
-    if (count < failures) return fmt::format(", {} {}", count, what);
+    if (count < findings) return fmt::format(", {} {}", count, what);
     return fmt::format(", {}{}", count == 1 ? "" : "all ", what);
   };
-  return counted(failures, "failure") + share(fresh, "new") +
+  return counted(findings, "finding") + share(fresh, "new") +
          share(matched, matched == 1 ? "matching a known issue" : "matching known issues");
+}
+
+// It says how much was tried, since that is all that a result without findings means.
+std::string passing_headline(const CampaignReport& report) {
+  const std::string effort = report.hunt ? time_text(report.seconds) : counted(campaign_counts(report).done, "run");
+  if (report.findings.empty()) return "✓ No finding in " + effort;
+  return fmt::format("✓ No new finding in {}, and {} known", effort, report.findings.size());
+}
+
+std::string unknown_headline(const CampaignReport& report) {
+  const CampaignCounts counts = campaign_counts(report);
+  if (report.hunt && !report.stopped.empty()) return "? Cut short; no finding so far";
+  const bool are_runs_decided = report.hunt || (counts.not_run == 0 && counts.unknown == 0);
+  const auto is_in_doubt = [](const Property& property) { return !property.doubt.empty(); };
+  if (are_runs_decided && std::ranges::any_of(report.properties, is_in_doubt)) return "? A check may have failed";
+  // Without a valid run no episode can have passed, which says nothing more.
+  const auto is_untested = [&](const Property& property) {
+    return property.makes_unknown() && property.id != "runs" &&
+           (property.id != "episodes" || counts.valid > 0 || !report.hunt);
+  };
+  if (are_runs_decided && std::ranges::any_of(campaign_properties(report), is_untested))
+    return "? Not everything that was requested was tested";
+  if (report.hunt) return "? Too few runs with faults have a verdict";
+  if (counts.not_run == 0 && counts.unknown == 0) return "? Nothing was run";
+  std::vector<std::string> parts;
+  if (counts.unknown > 0) parts.push_back(counted(counts.unknown, "run") + " without a verdict");
+  if (counts.not_run > 0) parts.push_back(counted(counts.not_run, "run") + " not done");
+  return fmt::format("? {}", fmt::join(parts, "; "));
+}
+
+// "10 runs: 8 passed, 2 had a finding". The parts add up to the runs that were done.
+std::string runs_phrase(const CampaignReport& report) {
+  const CampaignCounts counts = campaign_counts(report);
+  std::size_t meant_to_fail = 0;
+  for (const CampaignCell& cell : report.cells)
+    meant_to_fail += cell.canary ? cell.runs - cell.not_run - cell.broken : 0;
+  std::vector<std::string> parts;
+  const auto add = [&parts](std::size_t runs, std::string_view words) {
+    if (runs > 0) parts.push_back(fmt::format("{} {}", grouped(runs), words));
+  };
+  add(counts.valid, "passed");
+  add(counts.violated, "had a finding");
+  add(counts.known, "had a known finding");
+  add(counts.unknown, "had no verdict");
+  add(counts.idle, "had a fault that took no effect");
+  add(counts.broken, "broke");
+  add(meant_to_fail, meant_to_fail == 1 ? "was meant to fail" : "were meant to fail");
+  const std::string done = counts.done < counts.runs ? grouped(counts.done) + " of " : "";
+  return fmt::format("{}{}{}{}", done, counted(counts.runs, "run"), parts.empty() ? "" : ": ", fmt::join(parts, ", "));
+}
+
+// The kinds of faults that some run asked for, and that took effect in none.
+std::set<std::string> untested_faults(const CampaignReport& report) {
+  std::set<std::string> untested, tested;
+  for (const CampaignGoals& cell : report.tested) {
+    for (const TestGoal& goal : cell.goals) {
+      if (goal.area != TestGoal::Area::fault) continue;
+      if (goal.is_met()) tested.insert(goal.name);
+      if (goal.is_shown()) untested.insert(goal.name);
+    }
+  }
+  // Simulated runs have no goals.
+  for (const auto& [kind, fault] : report.coverage.faults) {
+    if (fault.bit > 0) tested.insert(kind);
+    if (report.tested.empty()) untested.insert(kind);
+  }
+  std::erase_if(untested, [&tested](const std::string& kind) { return tested.contains(kind); });
+  return untested;
+}
+
+// "; 49 of 59 faults took effect; 6 kinds of fault were not tested". Only live runs count single faults.
+std::string faults_clauses(const CampaignReport& report) {
+  std::string text;
+  const auto faults = std::ranges::find(report.properties, "faults", &Property::id);
+  if (faults != report.properties.end() && faults->attempts > 0) {
+    const std::string part = faults->count < faults->attempts ? grouped(faults->count) + " of " : "";
+    text = fmt::format("; {}{} took effect{}", part, counted(faults->attempts, "fault"),
+                       report.coverage.simulated_runs > 0 ? " in live runs" : "");
+  }
+  const std::size_t untested = untested_faults(report).size();
+  if (untested > 0) text += "; " + counted(untested, "kind of fault was", "kinds of fault were") + " not tested";
+  return text;
+}
+
+std::string expected_findings_clause(const CampaignReport& report) {
+  if (report.canaries.empty()) return {};
+  if (!report.shard.empty()) return "; the merged result shows whether the expected findings were found";
+  const auto found = std::ranges::count_if(report.canaries, [](const CampaignCanary& one) { return one.found > 0; });
+  return fmt::format("; {} of {} found", found,
+                     counted(report.canaries.size(), "expected finding was", "expected findings were"));
 }
 
 }  // namespace
@@ -181,6 +273,8 @@ std::string failures_text(const CampaignReport& report, std::size_t failures) {
 std::string stage_text(const std::string& stage) {
   if (stage == "sampled") return "random faults";
   if (stage == "aimed") return "faults at an event";  // Only stored hunts have this stage.
+  if (stage == "episodes") return "composed faults";
+  if (stage == "walks") return "random steps";
   if (stage == "suite") return "the Raft suite";
   return stage == "shrinking" ? "shrinking another finding" : stage;
 }
@@ -228,13 +322,13 @@ std::string campaign_verdict(const CampaignReport& report) {
 
 std::string campaign_headline(const CampaignReport& report) {
   const CampaignCounts counts = campaign_counts(report);
-  std::size_t failures = 0;
-  for (const CampaignFinding& finding : report.findings) failures += finding.state == FindingState::known ? 0 : 1;
-  const std::string found = failures_text(report, failures);
+  std::size_t findings = 0;
+  for (const CampaignFinding& finding : report.findings) findings += finding.state == FindingState::known ? 0 : 1;
+  const std::string found = findings_phrase(report, findings);
   const std::string verdict = campaign_verdict(report);
-  if (report.going_on) return failures > 0 ? "✗ Still running; so far " + found : "… Still running; no failure so far";
+  if (report.going_on) return findings > 0 ? "✗ Still running; so far " + found : "… Still running; no finding so far";
   if (verdict == "violated") return "✗ " + found;
-  if (verdict == "interrupted") return failures > 0 ? "✗ Interrupted; " + found : "? Interrupted";
+  if (verdict == "interrupted") return findings > 0 ? "✗ Interrupted; " + found : "? Interrupted";
   if (verdict == "broken") {
     std::string text = "! ";
     if (counts.canaries_missed > 0) text += counted(counts.canaries_missed, "expected finding") + " missed";
@@ -242,69 +336,24 @@ std::string campaign_headline(const CampaignReport& report) {
     if (counts.broken > 0) text += counted(counts.broken, "run") + " broke";
     return text;
   }
-  if (verdict == "clean")
-    return report.findings.empty() ? "✓ Clean" : fmt::format("✓ No new failures; {} known", report.findings.size());
-  if (report.hunt && !report.stopped.empty()) return "? Cut short; no failure so far";
-  const bool are_runs_decided = report.hunt || (counts.not_run == 0 && counts.unknown == 0);
-  const auto is_in_doubt = [](const Property& property) { return !property.doubt.empty(); };
-  if (are_runs_decided && std::ranges::any_of(report.properties, is_in_doubt))
-    return "? A property may have been broken";
-  // Without a valid run no episode can have passed, which says nothing more.
-  const auto is_untested = [&](const Property& property) {
-    return property.makes_unknown() && property.id != "runs" &&
-           (property.id != "episodes" || counts.valid > 0 || !report.hunt);
-  };
-  if (are_runs_decided && std::ranges::any_of(campaign_properties(report), is_untested))
-    return "? Not everything that was requested was tested";
-  if (report.hunt) return "? Too few runs with faults were decided";
-  if (counts.not_run == 0 && counts.unknown == 0) return "? Nothing was run";
-  std::string text = "? ";
-  if (counts.unknown > 0) text += counted(counts.unknown, "run") + " undecided";
-  if (counts.unknown > 0 && counts.not_run > 0) text += "; ";
-  if (counts.not_run > 0) text += counted(counts.not_run, "run") + " not done";
-  return text;
+  return verdict == "clean" ? passing_headline(report) : unknown_headline(report);
 }
 
 std::string campaign_sentence(const CampaignReport& report) {
-  const CampaignCounts counts = campaign_counts(report);
-  const CampaignCoverage& c = report.coverage;
-  std::string text = fmt::format("{} of {} {}: {} valid", grouped(counts.done), grouped(counts.runs),
-                                 counts.runs == 1 ? "run" : "runs", grouped(counts.valid));
-  const auto add = [&](std::size_t n, std::string_view what) {
-    if (n > 0) text += fmt::format(", {} {}", grouped(n), what);
-  };
-  add(counts.violated, "with a violation");
-  add(counts.known, "with a known failure");
-  add(counts.unknown, "undecided");
-  add(counts.idle, "whose faults had no effect");
-  add(counts.broken, "broken");
-  std::size_t planted = 0, found = 0, bit = 0, asked = 0;
-  for (const CampaignCell& cell : report.cells) planted += cell.canary ? cell.runs - cell.not_run : 0;
-  for (const CampaignCanary& canary : report.canaries) found += canary.found > 0 ? 1 : 0;
-  for (const auto& [kind, fault] : c.faults) asked += fault.runs, bit += fault.bit;
-  // Live runs count each fault, where the coverage counts a kind of fault once in a run.
-  const auto faults = std::ranges::find(report.properties, "faults", &Property::id);
-  if (faults != report.properties.end() && c.simulated_runs == 0) {
-    asked = faults->attempts;
-    bit = faults->count;
-  }
-  add(planted, "with an expected finding");
-  text += fmt::format(". {} of {} succeeded", grouped(c.ok), counted(c.operations, "operation"));
-  if (asked > 0)
-    text += fmt::format("; {} {} took effect", bit == asked && asked > 1 ? "all" : grouped(bit) + " of",
-                        counted(asked, "requested fault"));
-  if (!report.canaries.empty()) {
-    text += report.shard.empty() ? fmt::format("; {} of {} expected {} found", found, report.canaries.size(),
-                                               report.canaries.size() == 1 ? "finding was" : "findings were")
-                                 : "; the merged result shows whether the expected findings were found";
-  }
+  constexpr double seconds_of_short_hunt = 300;
+  const CampaignCoverage& coverage = report.coverage;
+  std::string text =
+      fmt::format("{}. {} of {} succeeded{}{}.", runs_phrase(report), grouped(coverage.ok),
+                  counted(coverage.operations, "operation"), faults_clauses(report), expected_findings_clause(report));
   if (report.hunt && !report.hunt->workloads_never_run.empty()) {
     const std::vector<std::string>& missing = report.hunt->workloads_never_run;
-    text += fmt::format(". {} never ran: {}", counted(missing.size(), "workload"), with_commas(missing));
+    text += fmt::format(" {} never ran: {}.", counted(missing.size(), "workload"), with_commas(missing));
   }
   if (!report.gone.empty())
-    text += ". " + counted(report.gone.size(), "earlier failure was", "earlier failures were") + " not seen";
-  return text + "." + (report.stopped.empty() ? "" : " " + spoken(report.stopped));
+    text += " " + counted(report.gone.size(), "earlier finding was", "earlier findings were") + " not seen.";
+  if (report.hunt && report.seconds < seconds_of_short_hunt && campaign_exit_code(report) == 0)
+    text += " A hunt this short covers little; give it 10 min or more.";
+  return report.stopped.empty() ? text : text + " " + spoken(report.stopped);
 }
 
 }  // namespace faultline

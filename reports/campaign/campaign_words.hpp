@@ -22,7 +22,9 @@ std::string_view cell_tone(const CampaignCell& cell);
 std::vector<std::string> required_gaps(const CampaignReport& report);
 // A line for each cause that was excused, with its count and an example.
 std::vector<std::string> campaign_excuses(const CampaignReport& report);
-// "31 times; struck at 9 of its 9 file calls", "never: the description has no [membership]"
+// Every run counts this situation. The others are counted only by the faults that aim at them.
+inline constexpr std::string_view leader_change_situation = "new-leader";
+// "at least 31 times; struck at 9 of its 9 file calls", "not seen: the description has no [membership]"
 std::string frequency_text(const HuntSituation& situation);
 std::string_view verdict_tone(const CampaignReport& report);  // good, bad, unknown, broken
 

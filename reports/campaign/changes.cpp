@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include "campaign_words.hpp"
+#include "finding_title.hpp"
 #include "history/base/phrases.hpp"
+#include "screen.hpp"
 #include "text/escapes.hpp"
 #include "words.hpp"
 
@@ -11,15 +13,20 @@ namespace faultline::reports {
 namespace {
 
 // "2 tests fail: figure-8, late-vote"; empty without names.
-std::string counted_names(std::vector<std::string> names, std::string_view one, std::string_view several) {
+std::string counted_names(std::vector<std::string> names, std::string_view one, std::string_view several,
+                          std::string_view separator = ", ") {
   constexpr std::size_t most_names = 12;
   if (names.empty()) return {};
   const std::size_t count = names.size();
   if (count > most_names) {
     names.resize(most_names);
-    names.emplace_back("…");
+    names.push_back(fmt::format("and {} more", count - most_names));
   }
-  return fmt::format("{} {}: {}", count, count == 1 ? one : several, with_commas(names));
+  return fmt::format("{}: {}", counted(count, one, several), harmless(join(names, separator)));
+}
+
+std::string counted_titles(const std::vector<std::string>& titles) {
+  return counted_names(titles, "finding", "findings", " · ");
 }
 
 std::string clauses_or_nothing(std::vector<std::string> clauses) {
@@ -29,31 +36,27 @@ std::string clauses_or_nothing(std::vector<std::string> clauses) {
 
 }  // namespace
 
-Changes changes_of(const std::optional<Comparison>& tests, const std::vector<CampaignFinding>& findings,
-                   const std::vector<CampaignGone>& gone) {
+Changes changes_with(const std::optional<Comparison>& tests, const ComparedFindings& findings) {
   if (!tests) return {};
-  std::vector<std::string> fresh, old, unseen;
-  for (const CampaignFinding& finding : findings)
-    (finding.state == FindingState::fresh ? fresh : old).push_back(cause_text(finding.cause, finding.anomaly));
-  unseen.reserve(gone.size());
-  for (const CampaignGone& finding : gone) unseen.push_back(cause_text(finding.cause, finding.anomaly));
-
   const std::string earlier = date_and_commit(tests->earlier_utc, tests->earlier_commit);
   Changes changes{.heading = "Since " + (earlier.empty() ? "the baseline" : earlier)};
-  const bool has_news = !fresh.empty() || !tests->newly_failing.empty();
+  const bool has_news = !findings.fresh.empty() || !tests->newly_failing.empty();
+  const std::string failing = counted_names(tests->newly_failing, "test fails", "tests fail");
+  const std::string fresh = findings.fresh.empty() ? "" : counted(findings.fresh.size(), "finding");
   changes.rows.push_back({has_news ? "✗" : "–", has_news ? "bad" : "untested", "New",
-                          clauses_or_nothing({counted_names(tests->newly_failing, "test fails", "tests fail"),
-                                              counted_names(fresh, "finding", "findings")})});
-  changes.rows.push_back({tests->fixed.empty() ? "–" : "✓", tests->fixed.empty() ? "untested" : "good", "Fixed",
-                          clauses_or_nothing({counted_names(tests->fixed, "test passes now", "tests pass now")})});
+                          clauses_or_nothing({failing, counted_titles(findings.fresh)}),
+                          clauses_or_nothing({failing, fresh})});
+  const std::string fixed = counted_names(tests->fixed, "test passes now", "tests pass now");
+  changes.rows.push_back(
+      {fixed.empty() ? "–" : "✓", fixed.empty() ? "untested" : "good", "Fixed", clauses_or_nothing({fixed}), fixed});
   const std::string passing =
       tests->still_passing == 0 ? "" : counted(tests->still_passing, "test passes", "tests pass");
   changes.rows.push_back(
       {"–", "untested", "Unchanged",
        clauses_or_nothing({passing, counted_names(tests->still_failing, "test has a finding", "tests have a finding"),
-                           counted_names(old, "finding", "findings")})});
-  const auto add_open_row = [&changes](std::string_view label, std::string text) {
-    if (!text.empty()) changes.rows.push_back({"?", "unknown", label, std::move(text)});
+                           counted_titles(findings.old)})});
+  const auto add_open_row = [&changes](std::string_view label, const std::string& text) {
+    if (!text.empty()) changes.rows.push_back({"?", "unknown", label, text, text});
   };
   add_open_row("Accepted", counted_names(tests->accepted, "test that passed fails with a known finding",
                                          "tests that passed fail with a known finding"));
@@ -62,8 +65,17 @@ Changes changes_of(const std::optional<Comparison>& tests, const std::vector<Cam
   add_open_row("No earlier result",
                counted_names(tests->failing_without_earlier_result, "test has a finding", "tests have a finding"));
   add_open_row("No result now", counted_names(tests->no_longer_tested, "test that passed", "tests that passed"));
-  add_open_row("Not seen again", counted_names(unseen, "finding", "findings"));
+  add_open_row("Not seen again", counted_titles(findings.unseen));
   return changes;
+}
+
+Changes changes_of(const CampaignReport& report) {
+  ComparedFindings findings;
+  for (const CampaignFinding& finding : report.findings)
+    (finding.state == FindingState::fresh ? findings.fresh : findings.old).push_back(finding_title(finding));
+  for (const CampaignGone& finding : report.gone)
+    findings.unseen.push_back(distinct_title(finding.anomaly, finding.cause));
+  return changes_with(report.comparison, findings);
 }
 
 std::string date_and_commit(const std::string& utc, const std::string& commit) {
@@ -74,15 +86,20 @@ std::string date_and_commit(const std::string& utc, const std::string& commit) {
   return join(parts, " · ");
 }
 
-std::string changes_for_terminal(const Changes& changes) {
+std::string changes_for_terminal(const Changes& changes, const TerminalStyle& style) {
   std::string text = changes.rows.empty() ? "" : changes.heading + "\n";
-  for (const ChangeRow& row : changes.rows) text += fmt::format("  {} {}: {}\n", row.glyph, row.label, row.text);
+  for (const ChangeRow& row : changes.rows) {
+    const std::string& words = style.verbose ? row.text : row.brief;
+    if (!words.empty()) text += fmt::format("{} {}: {}\n", painted_mark(row.glyph, style), row.label, words);
+  }
   return text;
 }
 
 std::string changes_for_markdown(const Changes& changes) {
   std::string text = changes.rows.empty() ? "" : "\n" + prose(changes.heading) + ":\n\n";
-  for (const ChangeRow& row : changes.rows) text += fmt::format("- **{}:** {}\n", row.label, prose(row.text));
+  for (const ChangeRow& row : changes.rows) {
+    if (!row.brief.empty()) text += fmt::format("- **{}:** {}\n", row.label, prose(row.brief));
+  }
   return text;
 }
 

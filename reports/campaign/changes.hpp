@@ -2,6 +2,7 @@
 #pragma once
 
 #include <faultline/campaign_report.hpp>
+#include <faultline/report.hpp>
 #include <faultline/value.hpp>
 
 #include "html/html_writer.hpp"
@@ -11,6 +12,8 @@ namespace faultline::reports {
 struct ChangeRow {
   std::string_view glyph, tone, label;  // "✗", "bad", "New"
   std::string text;
+  // The text without the titles of findings, for where they stand beside it. It is empty if the row says nothing there.
+  std::string brief = {};
 };
 
 // It has no rows if there is nothing to compare with.
@@ -19,16 +22,18 @@ struct Changes {
   std::vector<ChangeRow> rows = {};
 };
 
-Changes changes_of(const std::optional<Comparison>& tests, const std::vector<CampaignFinding>& findings,
-                   const std::vector<CampaignGone>& gone = {});
-inline Changes changes_of(const CampaignReport& report) {
-  return changes_of(report.comparison, report.findings, report.gone);
-}
+// The titles of the findings that are new, that the earlier result had too, and that only it had.
+struct ComparedFindings {
+  std::vector<std::string> fresh = {}, old = {}, unseen = {};
+};
+
+Changes changes_with(const std::optional<Comparison>& tests, const ComparedFindings& findings);
+Changes changes_of(const CampaignReport& report);
 
 // "2027-01-01 02:17 UTC · commit 3f2a91c07d1e", as far as they are known.
 std::string date_and_commit(const std::string& utc, const std::string& commit);
 
-std::string changes_for_terminal(const Changes& changes);
+std::string changes_for_terminal(const Changes& changes, const TerminalStyle& style);
 std::string changes_for_markdown(const Changes& changes);
 void write_changes(HtmlWriter& html, const Changes& changes);
 Value comparison_value(const Comparison& tests);

@@ -72,22 +72,13 @@ Property message_property(const MessageSummary& summary, const std::vector<RuleV
   return property;
 }
 
-std::vector<std::string> message_notes(const MessageSummary& summary, const std::vector<RuleViolation>& guesses) {
+std::vector<std::string> main_message_notes(const MessageSummary& summary, const std::vector<RuleViolation>& guesses) {
   if (summary.messages == 0) return {"No rule was tested on the messages: " + outside(summary.problem, 400) + "."};
   std::vector<std::string> notes{fmt::format("{} messages were read as {}, and tested {} of {} rules.",
-                                             summary.messages, outside(summary.format), summary.checks.size(),
-                                             raft_rules().size())};
+                                             grouped(static_cast<std::uint64_t>(summary.messages)),
+                                             outside(summary.format), summary.checks.size(), raft_rules().size())};
   if (!summary.problem.empty())
     notes.push_back("Not everything was understood: " + outside(summary.problem, 400) + ".");
-  for (const auto& [reason, rules] : summary.untested())
-    notes.push_back(fmt::format("Not tested: {}, because {}.", join(rules, ", "), outside(reason, 400)));
-  std::map<std::string, std::size_t> suspensions;
-  for (const auto& [rule, reason] : summary.suspended) {
-    if (summary.checks.contains(rule) && reason != summary.problem) ++suspensions[reason];
-  }
-  for (const auto& [reason, rules] : suspensions)
-    notes.push_back(
-        fmt::format("Suspended for part of the time: {}, because {}.", counted(rules, "rule"), outside(reason, 400)));
   for (const RuleViolation& guess : guesses)
     notes.push_back(
         fmt::format("The rule {} seems broken, but no harm showed: {}", guess.rule, outside(guess.sentence, 600)));
@@ -95,6 +86,24 @@ std::vector<std::string> message_notes(const MessageSummary& summary, const std:
   notes.emplace_back(
       "The fields were only recognised by their names. If these are right, add them, and that is a finding:");
   for (const std::string& line : split(summary.confirmation, '\n')) notes.back() += "\n" + outside(line, 1000);
+  return notes;
+}
+
+std::vector<std::string> message_notes(const MessageSummary& summary, const std::vector<RuleViolation>& guesses) {
+  std::vector<std::string> notes = main_message_notes(summary, guesses), gaps;
+  if (summary.messages == 0) return notes;
+  for (const auto& [reason, rules] : summary.untested())
+    gaps.push_back(fmt::format("Not tested: {}, because {}.", join(rules, ", "), outside(reason, 400)));
+  std::map<std::string, std::size_t> suspensions;
+  for (const auto& [rule, reason] : summary.suspended) {
+    if (summary.checks.contains(rule) && reason != summary.problem) ++suspensions[reason];
+  }
+  for (const auto& [reason, rules] : suspensions)
+    gaps.push_back(
+        fmt::format("Suspended for part of the time: {}, because {}.", counted(rules, "rule"), outside(reason, 400)));
+  // They come before the notes on the guesses, of which the last ends in TOML.
+  const std::ptrdiff_t notes_on_guesses = guesses.empty() ? 0 : std::ssize(guesses) + 1;
+  notes.insert(notes.end() - notes_on_guesses, gaps.begin(), gaps.end());
   return notes;
 }
 

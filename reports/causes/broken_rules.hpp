@@ -20,5 +20,7 @@ void add_broken_rules(ReportInput& input);
 Property message_property(const MessageSummary& summary, const std::vector<RuleViolation>& violations);
 // Sentences on what was read, and on the rules that were not tested. `guesses` are the violations that are no findings.
 std::vector<std::string> message_notes(const MessageSummary& summary, const std::vector<RuleViolation>& guesses);
+// The same without the notes that list the rules which were not tested, or not all the time.
+std::vector<std::string> main_message_notes(const MessageSummary& summary, const std::vector<RuleViolation>& guesses);
 
 }  // namespace faultline::reports

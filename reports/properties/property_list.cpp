@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "campaign/campaign_words.hpp"
+#include "finding_title.hpp"
 #include "program_properties.hpp"
 #include "run/goal_list.hpp"
 #include "story.hpp"
@@ -85,10 +86,10 @@ Property decided_runs(const CampaignReport& report) {
   if (report.hunt && (report.going_on || !report.stopped.empty())) {
     runs.doubt = "the hunt has not used its budget";
   } else if (report.hunt && !has_hunted) {
-    runs.doubt = "too few runs with faults were decided; read the reasons in index.html";
+    runs.doubt = "too few runs with faults have a verdict; read the reasons in index.html";
   } else if (!report.hunt && counts.unknown + counts.not_run > 0) {
-    runs.doubt =
-        fmt::format("{} undecided, {} not done; read the reasons in index.html", counts.unknown, counts.not_run);
+    runs.doubt = fmt::format("{} without a verdict, {} not done; read the reasons in index.html", counts.unknown,
+                             counts.not_run);
   } else if (counts.done == 0 && report.shard.empty()) {
     // A shard may be left without a run; a whole campaign without one has shown nothing.
     runs.doubt = "nothing was run";
@@ -148,12 +149,12 @@ std::vector<Property> campaign_properties(const CampaignReport& report) {
   merge_consistency_claims(list);
   for (const CampaignFinding& one : report.findings) {
     const Finding finding{.detector = one.anomaly, .sentence = {}, .signature = one.is_of_nodes ? one.shape : ""};
-    const char* const known = one.state == FindingState::known ? ", known" : "";
-    add_finding(list, finding, fmt::format("{} ({}{})", class_text(one.anomaly), outside(one.id), known));
+    const char* const known = one.state == FindingState::known ? " (known)" : "";
+    add_finding(list, finding, finding_title(one) + known);
     for (const Finding& symptom : one.symptoms) {
       if (symptom.origin != Origin::simulator &&
           (property_of(symptom) != property_of(finding) || symptom.is_of_nodes() != one.is_of_nodes))
-        add_finding(list, symptom, fmt::format("{} ({}{})", class_text(symptom.detector), outside(one.id), known));
+        add_finding(list, symptom, finding_title(symptom.detector, symptom.signature) + known);
     }
   }
   // Runs with different limits make different claims, and a finding does not say which of them it breaks.

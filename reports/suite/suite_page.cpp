@@ -198,7 +198,7 @@ std::string render_suite_html(const SuiteReport& report) {
   html.open("header", {{"class", "verdict " + colour}}).element("h1", {}, title);
   html.value_element("p", {}, fmt::format("{} · {} · {:.0f} s", report.scope(), report.counts_text(), report.seconds))
       .close("header");
-  write_changes(html, changes_of(report.comparison, report.findings));
+  write_changes(html, suite_changes(report));
   for (const std::string& caveat : report.caveats()) html.value_element("p", {{"class", "caveat"}}, caveat);
   write_problem_list(html, report);
   html.open("div", {{"class", "suite"}});

@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <array>
-#include <set>
 
 #include "campaign/changes.hpp"
 #include "finding_title.hpp"
@@ -21,29 +20,49 @@ std::size_t variants_in_state(const SuiteTest& test, SuiteState state) {
   return static_cast<std::size_t>(std::ranges::count(test.variants, state, &SuiteVariant::state));
 }
 
+// " (2 in part)"; empty if each test that passed is complete.
+std::string in_part_text(const SuiteReport& report) {
+  const auto is_partial = [](const SuiteTest& test) {
+    return test.state() == SuiteState::passed && !test.is_complete();
+  };
+  const auto partial = std::ranges::count_if(report.tests, is_partial);
+  return partial == 0 ? "" : fmt::format(" ({} in part)", partial);
+}
+
 }  // namespace
 
 const SuiteStateWords& words_of(SuiteState state) {
   static constexpr auto by_state =
       std::to_array<SuiteStateWords>({{"failed", "failed", "✗", "bad"},
                                       {"known", "known to fail", "✗", "unknown"},
-                                      {"blocked", "blocked", "–", "untested"},
-                                      {"undecided", "undecided", "?", "unknown"},
+                                      {"blocked", "not tested", "–", "untested"},
+                                      {"undecided", "not tested", "?", "unknown"},
                                       {"passed", "passed", "✓", "good"},
-                                      {"blocked", "blocked", "–", "untested"},
-                                      {"not-reached", "not reached", "?", "unknown"},
-                                      {"not-run", "not run", "–", "untested"},
+                                      {"blocked", "not tested", "–", "untested"},
+                                      {"not-reached", "not tested", "?", "unknown"},
+                                      {"not-run", "not tested", "–", "untested"},
                                       {"inapplicable", "does not apply", "–", "untested"}});
   return by_state.at(static_cast<std::size_t>(state));
 }
 
-std::string SuiteProblem::evidence() const {
+std::string SuiteVariant::why_untested() const {
+  if (blocked_by.starts_with("finding-")) return "it waits for the fix of a finding";
+  if (!blocked_by.empty()) return "it waits for the fix of " + blocked_by;
+  // Version 0.5 stored no reason for a variant that was not played.
+  return detail.empty() ? "it was not played" : detail;
+}
+
+std::string SuiteProblem::recurrence() const {
   std::vector<std::string> sentences;
-  if (!why_unexplained.empty()) sentences.push_back(why_unexplained);
   if (recurrences > 0)
     sentences.push_back(fmt::format("Alone, it recurred in {} of {}.", recurrences, counted(repeats, "run")));
-  if (clean_controls > 0) sentences.emplace_back("Without the decisive step, it did not come.");
-  if (!why_new.empty()) sentences.push_back(why_new);
+  if (clean_controls > 0) sentences.emplace_back("It did not come without the step that tests the rule.");
+  return join(sentences, " ");
+}
+
+std::string SuiteProblem::evidence() const {
+  std::vector<std::string> sentences{why_unexplained, recurrence(), why_new};
+  std::erase(sentences, "");
   return join(sentences, " ");
 }
 
@@ -61,18 +80,8 @@ std::string SuiteTest::note() const {
   if (state() == SuiteState::failed && !leading_variant().detail.empty()) return leading_variant().detail;
   if (state() <= SuiteState::known)
     return fmt::format("{}:{}{}", name, leading_variant().name, state() == SuiteState::known ? ", known" : "");
-  if (state() == SuiteState::blocked) {
-    std::set<std::string> blockers;
-    for (const SuiteVariant& variant : variants) {
-      if (variant.state == leading_variant().state) blockers.insert(variant.blocked_by);
-    }
-    return "blocked by " + join({blockers.begin(), blockers.end()}, " and ");
-  }
-  if (state() != SuiteState::passed) return std::string(words_of(state()).text);
-  const std::size_t passed = variants_in_state(*this, SuiteState::passed);
-  const std::string all = counted(variants.size(), "variant");
-  if (passed < variants.size()) return fmt::format("{} of {}", passed, all);
-  return is_complete() ? all : all + ", not with all settings";
+  if (state() == SuiteState::passed) return is_complete() ? "" : "in part";
+  return fmt::format("{}: {}", words_of(state()).text, spoken(leading_variant().why_untested()));
 }
 
 bool SuiteTest::is_complete() const {
@@ -117,13 +126,20 @@ std::vector<std::string> SuiteReport::tests_blocked_by(const SuiteProblem& probl
   return names;
 }
 
+std::vector<const CampaignFinding*> SuiteReport::further_findings() const {
+  std::vector<const CampaignFinding*> further;
+  for (const CampaignFinding& finding : findings) {
+    const auto shows_it = [&](const SuiteProblem& one) { return one.finding == finding.id && !one.is_known; };
+    if (finding.state != FindingState::known && std::ranges::none_of(problems, shows_it)) further.push_back(&finding);
+  }
+  return further;
+}
+
 std::string SuiteReport::problems_text() const {
   const auto known = static_cast<std::size_t>(std::ranges::count(problems, true, &SuiteProblem::is_known));
-  if (known == problems.size()) return counted(known, "known problem");
-  const std::size_t fresh = problems.size() - known;
-  const std::string amount =
-      known == 0 ? counted(fresh, "problem") : fmt::format("{} and {} known", counted(fresh, "new problem"), known);
-  return fresh == 1 ? amount : amount + "; fix them in this order";
+  const std::size_t fresh = known < problems.size() ? problems.size() - known : further_findings().size();
+  if (fresh == 0) return counted(known, "known finding");
+  return known == 0 ? counted(fresh, "finding") : fmt::format("{} and {} known", counted(fresh, "new finding"), known);
 }
 
 std::string SuiteReport::why_undecided() const {
@@ -133,13 +149,11 @@ std::string SuiteReport::why_undecided() const {
   if (missing_shards > 0) return counted(missing_shards, "shard is", "shards are") + " missing";
   if (applying == 0) return "no test applies";
   if (count(undecided) > 0) return fmt::format("the runs of {} have no verdict", counted(count(undecided), "test"));
-  if (are_tests_named && reached < tests.size())
-    return "a test that --test names was blocked or not reached, or does not apply";
+  if (are_tests_named && reached < tests.size()) return "a test that --test names was not tested, or does not apply";
   if (2 * count(blocked) > applying)
-    return fmt::format("{} of the {} tests that apply are blocked", count(blocked), applying);
-  if (4 * reached < 3 * (applying - count(blocked)))
-    return fmt::format("only {} of the {} tests that apply were reached, and a pass needs three in four", reached,
-                       applying);
+    return fmt::format("{} of the {} tests that apply wait for the fix of a finding", count(blocked), applying);
+  if (const std::size_t playable = applying - count(blocked); 4 * reached < 3 * playable)
+    return fmt::format("only {} of {} tests have a result, and a pass needs three in four", reached, playable);
   std::size_t passes = 0, misses = 0, known_failures = 0;
   for (const SuiteTest& test : tests) {
     passes += variants_in_state(test, passed);
@@ -148,10 +162,10 @@ std::string SuiteReport::why_undecided() const {
   }
   // A run ends at its first finding, so a known one that most runs have leaves little tested.
   if (!are_tests_named && known_failures > 3 * passes)
-    return fmt::format("known findings ended {} variants, and only {} passed", known_failures, passes);
+    return fmt::format("known findings ended {} of the tests' situations, and only {} passed", known_failures, passes);
   passes += known_failures;
   if (passes >= misses) return {};
-  return fmt::format("only {} of {} variants were reached, and a pass needs half", passes, passes + misses);
+  return fmt::format("only {} of the tests' {} situations came about, and a pass needs half", passes, passes + misses);
 }
 
 int SuiteReport::exit_code() const {
@@ -164,15 +178,19 @@ int SuiteReport::exit_code() const {
                    .is_undecided = !why_undecided().empty()});
 }
 
+std::pair<std::string_view, std::string> SuiteReport::verdict_words() const {
+  const bool has_new = std::ranges::count(problems, false, &SuiteProblem::is_known) > 0 || !further_findings().empty();
+  if (has_new) return {"✗", (is_interrupted ? "Interrupted; " : "") + problems_text()};
+  if (is_interrupted) return {"?", "Interrupted"};
+  if (!harness_error.empty()) return {"!", "The suite did not finish"};
+  if (!why_undecided().empty()) return {"?", "Too little was tested"};
+  if (!problems.empty()) return {"✓", fmt::format("No new finding, and {} known", problems.size())};
+  return {"✓", findings.empty() ? "" : "No new finding"};
+}
+
 std::string SuiteReport::headline() const {
-  const std::string applying = counted(tests.size() - count(SuiteState::inapplicable), "test");
-  const std::string passed = fmt::format("{} of {} passed", count(SuiteState::passed), applying);
-  switch (exit_code()) {
-    case 0: return findings.empty() ? "✓ " + passed : "✓ No new problem; " + passed;
-    case 1: return "✗ " + problems_text();
-    case 2: return "? Too little was tested";
-    default: return "! The suite did not finish";
-  }
+  const auto [glyph, words] = verdict_words();
+  return fmt::format("{} {}", glyph, words.empty() ? passed_text() : words);
 }
 
 std::string SuiteReport::scope() const {
@@ -182,15 +200,20 @@ std::string SuiteReport::scope() const {
 
 std::string SuiteReport::left_out() const {
   if (!has_run_out_of_time) return {};
-  std::vector<std::string> whole_tests;
-  std::size_t variants = 0;
+  const auto is_left_out = [](const SuiteVariant& variant) {
+    const bool has_other_reason = !variant.detail.empty() && variant.detail != out_of_budget;
+    return variant.state == SuiteState::not_run && !has_other_reason;
+  };
+  std::size_t whole = 0, in_part = 0;
   for (const SuiteTest& test : tests) {
-    if (test.state() == SuiteState::not_run) whole_tests.emplace_back(test.name);
-    if (test.state() != SuiteState::failed) variants += variants_in_state(test, SuiteState::not_run);
+    if (test.state() == SuiteState::failed || std::ranges::none_of(test.variants, is_left_out)) continue;
+    ++(test.state() == SuiteState::not_run ? whole : in_part);
   }
-  if (variants == 0) return "The budget ran out before the last repeats, and plays with other settings.";
-  return fmt::format("The budget left out {}{}.", counted(variants, "variant"),
-                     whole_tests.empty() ? ", but no whole test" : ", among them all of " + join(whole_tests, ", "));
+  std::vector<std::string> parts;
+  if (whole > 0) parts.push_back(counted(whole, "test"));
+  if (in_part > 0) parts.push_back("parts of " + counted(in_part, whole > 0 ? "other" : "test"));
+  if (parts.empty()) return "The budget ran out before the last repeats, and plays with other settings.";
+  return fmt::format("The budget left out {}.", join(parts, ", and "));
 }
 
 std::vector<std::string> SuiteReport::caveats() const {
@@ -202,33 +225,55 @@ std::vector<std::string> SuiteReport::caveats() const {
   return sentences;
 }
 
+std::string SuiteReport::passed_text() const {
+  const std::size_t passed = count(SuiteState::passed), applying = tests.size() - count(SuiteState::inapplicable);
+  if (passed == applying) return counted(passed, "test") + " passed" + in_part_text(*this);
+  return fmt::format("{} of {} passed{}", passed, counted(applying, "test"), in_part_text(*this));
+}
+
 std::string SuiteReport::counts_text() const {
   using enum SuiteState;
-  std::vector<std::string> parts;
-  for (const SuiteState state : {passed, failed, known, blocked, undecided, not_reached, not_run, inapplicable}) {
-    const bool is_plural_verb = state == inapplicable && count(state) > 1;
-    if (state == passed || count(state) > 0)
-      parts.push_back(fmt::format("{} {}", count(state), is_plural_verb ? "do not apply" : words_of(state).text));
+  std::string text = fmt::format("{} passed{}", count(passed), in_part_text(*this));
+  const auto add = [&text](std::size_t number, std::string_view words) {
+    if (number > 0) text += fmt::format(", {} {}", number, words);
+  };
+  add(count(failed), "failed");
+  add(count(known), "known to fail");
+  add(count(blocked) + count(undecided) + count(not_reached) + count(not_run), "not tested");
+  add(count(inapplicable), count(inapplicable) == 1 ? "does not apply" : "do not apply");
+  return text;
+}
+
+Changes suite_changes(const SuiteReport& report) {
+  ComparedFindings findings;
+  for (const SuiteProblem& problem : report.problems)
+    (problem.is_known ? findings.old : findings.fresh).push_back(report.title_of(problem));
+  if (findings.fresh.empty()) {
+    for (const CampaignFinding* finding : report.further_findings()) findings.fresh.push_back(finding_title(*finding));
   }
-  const auto in_part =
-      std::ranges::count_if(tests, [](const SuiteTest& test) { return test.state() == passed && !test.is_complete(); });
-  if (in_part > 0) parts.front() += fmt::format(" ({} in part)", in_part);
-  return join(parts, ", ");
+  return changes_with(report.comparison, findings);
 }
 
 Property suite_property(const SuiteReport& report) {
   Property property{.id = "suite", .claim = "The tests of the Raft suite pass"};
-  // A hunt plays no controls, so it says only when a finding came.
-  for (const SuiteProblem& problem : report.problems)
-    property.findings.push_back(
-        outside(fmt::format("{} during {}{}", problem.finding, problem.played, problem.is_known ? ", known" : "")));
-  if (!report.tests.empty() && report.count(SuiteState::inapplicable) == report.tests.size()) {
+  // A hunt plays no controls, so it cannot blame a test, and says only when a finding came.
+  for (const SuiteProblem& problem : report.problems) {
+    const CampaignFinding* finding = report.finding_of(problem);
+    property.findings.push_back(fmt::format("{} (during {}{})",
+                                            finding == nullptr ? "A finding" : finding_title(*finding),
+                                            outside(problem.played), problem.is_known ? ", known" : ""));
+  }
+  const std::size_t passed = report.count(SuiteState::passed);
+  const std::size_t applying = report.tests.size() - report.count(SuiteState::inapplicable);
+  if (!report.tests.empty() && applying == 0) {
     property.lack = report.tests.front().leading_variant().detail;
   } else if (report.why_undecided().empty()) {
-    property.count = report.count(SuiteState::passed);
+    property.count = passed;
     property.evidence = report.counts_text();
   } else {
-    property.lack = report.counts_text() + "; `faultline suite` plays them all";
+    const std::string rest = passed < applying ? fmt::format("{} of", applying - passed) : "parts of";
+    property.lack = fmt::format("{} the suite's {}; {} passed{}, and `faultline suite` plays them all", rest,
+                                counted(applying, "test"), passed, in_part_text(report));
   }
   // The test is there only if the user has named a next version.
   const auto upgrade = std::ranges::find(report.tests, "upgrade", &SuiteTest::name);

@@ -4,6 +4,8 @@
 #include <faultline/campaign_report.hpp>
 #include <faultline/report.hpp>
 
+#include <utility>
+
 namespace faultline::reports {
 
 // A variant has the first state that any of its settings has, and a test the first that any of its variants has. The pass
@@ -21,18 +23,24 @@ enum class SuiteState : std::uint8_t {
 };
 
 struct SuiteStateWords {
-  std::string_view id, text, glyph, tone;  // "not-reached", "not reached", "?", and its class on a page
+  std::string_view id, text, glyph, tone;  // "not-reached", "not tested", "?", and its class on a page
 };
 const SuiteStateWords& words_of(SuiteState state);
 
 struct SuiteVariant {
   std::string name;
   SuiteState state = SuiteState::not_run;
-  std::string detail = {};                   // the step that was missed, or what the system lacks
-  std::string blocked_by = {};               // the id of a problem
+  std::string detail = {};      // the step that was missed, what the system lacks, or why it was not played
+  std::string blocked_by = {};  // the id of a problem
   std::vector<std::string_view> facts = {};  // that were seen if it has passed
   bool is_minor = false;                     // see suite::Test
+
+  // "n1 did not win", "the budget ran out". REQUIRES: it has neither passed nor failed.
+  [[nodiscard]] std::string why_untested() const;
 };
+
+// The reason for which a suite leaves cases out when its time is up.
+inline constexpr std::string_view out_of_budget = "the budget ran out";
 
 struct SuiteProblem {
   std::string id;       // the name of the test that has failed, or "finding-ID" if none explains it
@@ -52,7 +60,9 @@ struct SuiteProblem {
   std::shared_ptr<const RuleViolation> violation = {};  // if the messages show the cause
   std::vector<std::string> consequences = {};           // of that violation, with the harm that it explains
 
-  // "Alone, it recurred in 1 of 2 runs. Without the decisive step, it did not come."; it may be empty.
+  // "Alone, it recurred in 1 of 2 runs. It did not come without the step that tests the rule."; it may be empty.
+  [[nodiscard]] std::string recurrence() const;
+  // The same, with why no test explains it and why it is new.
   [[nodiscard]] std::string evidence() const;
 };
 
@@ -66,7 +76,8 @@ struct SuiteTest {
   // The first of the variants that give the test its state.
   [[nodiscard]] const SuiteVariant& leading_variant() const;
   [[nodiscard]] SuiteState state() const;  // never `harmed`
-  // What stands beside its title: "3 of 4 variants", "not reached", or the variant that failed.
+  // What stands beside its title: "in part", "not tested: n1 did not win", or the variant that failed. It is empty
+  // for a test that has passed in full.
   [[nodiscard]] std::string note() const;
   // Whether each variant that applies has passed, with all of its settings.
   [[nodiscard]] bool is_complete() const;
@@ -85,8 +96,9 @@ struct SuiteReport {
   double seconds = 0;
   // What was read of the messages, and which rules were not tested. The lines after a note's first are TOML.
   std::vector<std::string> notes = {};
-  std::string commit = {}, utc = {};  // of the tested system, and of the suite's start
-  std::string shard = {};             // "2/4"; empty for a whole suite
+  std::vector<std::string> main_notes = {};  // those of them that a first screen has
+  std::string commit = {}, utc = {};         // of the tested system, and of the suite's start
+  std::string shard = {};                    // "2/4"; empty for a whole suite
   std::size_t missing_shards = 0;
   bool has_run_out_of_time = false;
   std::vector<std::string> warnings = {};  // sentences about the [[known]] tables
@@ -102,12 +114,16 @@ struct SuiteReport {
   // What went wrong, in plain words: "A node voted twice in one term". It is escaped.
   [[nodiscard]] std::string title_of(const SuiteProblem& problem) const;
   [[nodiscard]] std::vector<std::string> tests_blocked_by(const SuiteProblem& problem) const;
-  // "3 problems; fix them in this order"
+  // The new findings that no problem shows. Most follow from one, in the same run.
+  [[nodiscard]] std::vector<const CampaignFinding*> further_findings() const;
+  // "3 findings", "1 new finding and 2 known"
   [[nodiscard]] std::string problems_text() const;
   // Why the result is no pass even without a finding; empty if it would be one.
   [[nodiscard]] std::string why_undecided() const;
   [[nodiscard]] int exit_code() const;
-  // "✗ 2 problems; fix them in this order"
+  // The mark of the verdict, and its words: "✗" and "2 findings". A plain pass has no words.
+  [[nodiscard]] std::pair<std::string_view, std::string> verdict_words() const;
+  // "✗ 2 findings", "✓ 41 tests passed"
   [[nodiscard]] std::string headline() const;
   // "mykv · shard 1/2 · 2027-01-01 02:17 UTC · commit 3f2a91c07d1e"
   [[nodiscard]] std::string scope() const;
@@ -115,9 +131,15 @@ struct SuiteReport {
   [[nodiscard]] std::string left_out() const;
   // Sentences on the missing shards and on the budget, and then the warnings.
   [[nodiscard]] std::vector<std::string> caveats() const;
-  // "24 passed, 1 failed, 6 do not apply"
+  // "41 of 45 tests passed (2 in part)", of those that apply.
+  [[nodiscard]] std::string passed_text() const;
+  // "24 passed, 1 failed, 3 not tested, 6 do not apply"
   [[nodiscard]] std::string counts_text() const;
 };
+
+struct Changes;
+// Since the baseline, with one finding for each problem.
+Changes suite_changes(const SuiteReport& report);
 
 // The causes that the harms of a broken rule have in a run whose messages do not show that rule.
 Value harms_value(const CampaignFinding& finding);
@@ -126,7 +148,7 @@ Value harms_value(const CampaignFinding& finding);
 std::string why_no_pass(const SuiteReport& report);
 
 std::string render_suite_terminal(const SuiteReport& report, const TerminalStyle& style);
-// One test's lines while the suite runs, with the explanation of a failure.
+// One test's line while the suite runs, without its end. A finding is told in full only in the result.
 std::string render_suite_test(const SuiteReport& report, const SuiteTest& test, const TerminalStyle& style);
 std::string render_suite_json(const SuiteReport& report);
 std::string render_suite_markdown(const SuiteReport& report);

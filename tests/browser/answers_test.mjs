@@ -30,7 +30,7 @@ const answers = {
   outage: [/No violation in/, /No write succeeded for 2.1 s after n1 was cut off/, /into the run/],
   'sized-100000': [/no operation ever wrote -1/, /into the run/],
   hunt: [/1 new, 1 matching a known issue/, /the leader is paused/, /fixed in 3.4.25/],
-  campaign: [/new/, /[Kk]nown failures/, /1 earlier failure was not seen/, /intermittent/, /since 2026-11-18/],
+  campaign: [/new/, /[Kk]nown failures/, /1 earlier finding was not seen/, /intermittent/, /since 2026-11-18/],
 };
 
 const run = words => spawnSync(faultline, words.split(' '), {cwd: pages, encoding: 'utf8'});

@@ -148,7 +148,7 @@ seeds = "1..20"
     process.send_signal(signal.SIGINT)
     said = process.communicate(timeout=LIMIT)[0].decode()
     assert process.returncode == 130, (process.returncode, said)
-    assert f'✗ {found["examples"][0]}  ' in said and '✗ Interrupted; 1 failure' in said, said
+    assert f'(run {found["examples"][0]})' in said and '✗ Interrupted; 1 finding' in said, said
     assert found['examples'][0] in page.read_text()
 
 

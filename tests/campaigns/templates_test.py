@@ -68,7 +68,7 @@ def github(bench):
     for night in (1, 2):
         code, summary = runner.play(workflow, workflow['jobs']['night'], {})
         assert code == 1 and len(re.findall('^## ', summary, flags=re.M)) == 1, (code, summary)
-        assert ('new' in summary, '**New:** nothing' in summary) == (night == 1, night == 2), summary
+        assert ('still failing since' in summary, '**New:** nothing' in summary) == (night == 2, night == 2), summary
         assert (bench.folder / 'artefacts/night/campaign.json').read_bytes() == whole
         assert len(runner.nights()) == night and runner.ran_as_root('faultline campaign')
     assert os.listdir(bench.folder / 'artefacts') == ['night']
@@ -108,7 +108,7 @@ def gitlab(bench):
     for night, package in enumerate([runner.archive, runner.archive.replace('/dist/', '/api/dist/')], 1):
         assert runner.play(pipeline, 'campaign', {'PACKAGE': package}) == 1 and (bench.folder / 'own-build').exists()
         assert (kept / 'night/campaign.json').read_bytes() == whole and (kept / pipeline['campaign']['artifacts']['reports']['junit']).exists()
-        assert len(list(bench.folder.glob('cache/nights/*'))) == night and ('new' in (kept / 'night/summary.md').read_text()) == (night == 1)
+        assert len(list(bench.folder.glob('cache/nights/*'))) == night and ('still failing since' in (kept / 'night/summary.md').read_text()) == (night == 2)
     runner.break_release(keep_checksum=False)
     assert runner.play(pipeline, 'campaign', {'PACKAGE': runner.archive}) == 3
 

@@ -33,7 +33,8 @@ def first_failure(builder: Builder, mutant: Mutant, is_whole: bool) -> str:
         assert suite.stdout is not None
         for line in suite.stdout:
             said += line
-            if failure := re.search(r" --test (\S+)", line):  # in the command that repeats a failure
+            # A failed test is named when it ends, and the last ones only in the command that repeats them.
+            if failure := re.match(r"[✗X] .* \(([\w:+-]+)[),]", line) or re.search(r" --test (\S+)", line):
                 suite.terminate()
                 suite.communicate()
                 return failure[1]

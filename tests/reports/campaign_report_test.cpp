@@ -9,6 +9,7 @@
 
 #include "history/base/phrases.hpp"
 #include "markup.hpp"
+#include "reports/campaign/campaign_lines.hpp"
 
 namespace faultline {
 namespace {
@@ -97,45 +98,101 @@ TEST(Samples, AHuntWithNewFindingsAndKnownIssues) {
   if (const char* folder = std::getenv("FL_SAMPLES")) std::ofstream(std::string(folder) + "/hunt.html") << page;
 }
 
-TEST(HuntTerminal, FitsOneScreenAndEndsWithTheVerdict) {
+bool has(const std::string& text, const std::string& part) { return text.find(part) != std::string::npos; }
+
+TEST(HuntTerminal, FitsOneScreenWithoutCuttingALineAndEndsWithTheVerdict) {
   for (const std::size_t unmatched : {0U, 1U, 4U, 60U}) {
     for (const std::size_t matched : {0U, 20U}) {
       CampaignReport report = hunt_with(unmatched, matched);
-      for (char letter = 'a'; letter <= 'z'; ++letter) report.excused[std::string(300, letter)] = {};
+      std::vector<TestGoal>& goals = report.tested.emplace_back().goals;
+      for (char letter = 'a'; letter <= 'z'; ++letter)
+        goals.push_back({.area = TestGoal::Area::fault, .name = {letter}, .reason = std::string(90, letter)});
       const std::string text = render_campaign_terminal(report, true);
-      EXPECT_LE(std::ranges::count(text, '\n'), 30) << text;
-      for (const std::string& row : split(text, '\n'))
-        EXPECT_LE(std::ranges::count_if(row, [](char c) { return (c & 0xC0) != 0x80; }), 100) << row;
-      EXPECT_TRUE(text.ends_with("report: hunts/raft/index.html\n" + campaign_headline(report) + "\n")) << text;
-      EXPECT_EQ(text.find("faultline replay") != text.npos, unmatched > 0) << text;
-      EXPECT_NE(text.find("more in the report"), text.npos) << text;
+      EXPECT_LE(reports::rows_on_screen(text), 30U) << text;
+      EXPECT_TRUE(text.ends_with(campaign_headline(report) + "\nreport: hunts/raft/index.html\n")) << text;
+      EXPECT_EQ(has(text, "    faultline replay runs/1\n"), unmatched > 0) << text;
+      EXPECT_TRUE(has(text, "more; --verbose and the report list them")) << text;
+      EXPECT_FALSE(has(text, "…")) << text;
+      const std::string whole = reports::campaign_for_terminal(report, "", {.verbose = true});
+      EXPECT_TRUE(has(whole, std::string(90, 'z')));
+      EXPECT_EQ(has(whole, std::to_string(unmatched + matched) + " ✗ "), unmatched + matched > 0);
     }
   }
 }
 
-TEST(HuntTerminal, AKnownIssueIsNotCalledNewButStillFails) {
-  EXPECT_EQ(campaign_headline(hunt_with(2, 0)), "✗ 2 failures, all new");
-  EXPECT_EQ(campaign_headline(hunt_with(2, 1)), "✗ 3 failures, 2 new, 1 matching a known issue");
-  EXPECT_EQ(campaign_headline(hunt_with(0, 2)), "✗ 2 failures, all matching known issues");
+TEST(HuntTerminal, AFindingIsCalledNewOnlyAfterAnEarlierNightAndAKnownIssueNever) {
+  EXPECT_EQ(campaign_headline(hunt_with(2, 0)), "✗ 2 findings");
+  CampaignReport second_night = hunt_with(2, 1);
+  second_night.nights.emplace_back();
+  EXPECT_EQ(campaign_headline(second_night), "✗ 3 findings, 2 new, 1 matching a known issue");
+  EXPECT_EQ(campaign_headline(hunt_with(0, 2)), "✗ 2 findings, all matching known issues");
   EXPECT_EQ(campaign_exit_code(hunt_with(0, 2)), 1);
   const std::string text = render_campaign_terminal(hunt_with(0, 1), true);
-  EXPECT_NE(text.find("etcd issue #0, fixed in 3.4.25, 3.5.8: progress-before-events\n"), text.npos) << text;
+  EXPECT_TRUE(has(text, "(etcd issue #0, fixed in 3.4.25, 3.5.8)\n")) << text;
 }
 
-TEST(HuntTerminal, CountsFaultsAsItsPropertiesDo) {
+TEST(HuntTerminal, AShortHuntSaysHowLittleItCovered) {
   CampaignReport report = hunt_with(0, 0);
-  report.properties = {
-      {.id = "faults", .claim = "The faults take effect", .count = 49, .attempts = 59, .unit = "fault"}};
-  EXPECT_NE(campaign_sentence(report).find("49 of 59 requested faults"), std::string::npos);
+  report.seconds = 70;
+  const std::string text = render_campaign_terminal(report, true);
+  for (const char* words :
+       {"✓ No finding in 70 s\n", "covers little", "1 of 1 situation: a node failed in an election"})
+    EXPECT_TRUE(has(text, words)) << text;
+  report.seconds = 3600;
+  EXPECT_FALSE(has(render_campaign_terminal(report, true), "covers little"));
+}
+
+TEST(CampaignTerminal, WhatIsNewComesFirstAndAKnownFindingGetsOneLineInEachFormat) {
+  CampaignReport report = failing_night(FindingState::again);
+  report.nights.emplace_back();
+  report.comparison.emplace();
+  report.findings.insert(report.findings.end(), {finding(FindingState::known), finding(FindingState::fresh)});
+  report.findings[1].anomaly = "lost-write";
+  report.findings[1].sentence = "Write 16 is gone.";
+  report.findings[2].cause = "follower";
+  const std::string summary = render_campaign_markdown(report);
+  for (const std::string& text : {render_campaign_terminal(report, true), summary.substr(0, summary.find("<details>")),
+                                  render_campaign_annotations(report)}) {
+    ASSERT_TRUE(has(text, "A read returned old data")) << text;
+    EXPECT_LT(text.find("A follower served a stale read"), text.find("A read returned old data")) << text;
+    EXPECT_EQ(has(text, "Known: An acknowledged write was lost"), !text.starts_with("::")) << text;
+    for (const char* words : {"Write 16", "a3f81c02", "stale-read", "failure", "violation", "undecided"})
+      EXPECT_FALSE(has(text, words)) << words << " in " << text;
+  }
+}
+
+TEST(CampaignSentence, FaultsThatWereNeverInjectedAreNotHiddenByThoseThatWere) {
+  CampaignReport report = hunt_with(0, 0);
+  report.properties = {{.id = "faults", .claim = "The faults take effect", .count = 49, .attempts = 59}};
+  EXPECT_TRUE(has(campaign_sentence(report), "; 49 of 59 faults took effect."));
+  report.properties[0].count = 59;
+  const auto fault = [](const char* name, const char* reason) {
+    return TestGoal{.area = TestGoal::Area::fault, .name = name, .reason = reason};
+  };
+  report.tested = {
+      {"a", {fault("clock", "never injected"), fault("disk", "never injected"), fault("kill", "no effect")}},
+      {"b", {fault("clock", "never injected"), fault("kill", "")}}};
+  EXPECT_TRUE(has(campaign_sentence(report), "; 59 faults took effect; 2 kinds of fault were not tested."));
+}
+
+TEST(CampaignSentence, EachRunThatWasDoneIsCountedOnce) {
+  CampaignReport report = clean_night();
+  report.cells = {
+      {.runs = 28, .valid = 1, .violated = 2, .known = 3, .unknown = 4, .broken = 5, .not_run = 7, .idle = 6},
+      {.canary = true, .runs = 4, .valid = 1, .violated = 1, .broken = 2}};
+  EXPECT_TRUE(campaign_sentence(report).starts_with(
+      "25 of 32 runs: 1 passed, 2 had a finding, 3 had a known finding, 4 had no verdict, 6 had a fault that took no "
+      "effect, 7 broke, 2 were meant to fail. "))
+      << campaign_sentence(report);
 }
 
 TEST(CampaignVerdict, CleanNightIsZero) {
   EXPECT_EQ(campaign_exit_code(clean_night()), 0);
-  EXPECT_EQ(campaign_headline(clean_night()), "✓ Clean");
+  EXPECT_EQ(campaign_headline(clean_night()), "✓ No finding in 10 runs");
 }
 
 TEST(CampaignVerdict, ANightWithKnownFailuresIsNotCalledClean) {
-  EXPECT_EQ(campaign_headline(failing_night(FindingState::known)), "✓ No new failures; 1 known");
+  EXPECT_EQ(campaign_headline(failing_night(FindingState::known)), "✓ No new finding in 10 runs, and 1 known");
 }
 
 TEST(CampaignPage, OffersTheTableThatAcceptsAFailure) {
@@ -188,11 +245,11 @@ TEST(CampaignVerdict, OfOneThatIsGoingOnOnlyFailuresAreCertain) {
   report.canaries = {
       {.name = "local reads", .expected = "stale-read", .runs = 4, .done = 4, .found = 0, .otherwise = {}}};
   EXPECT_EQ(campaign_exit_code(report), 2);
-  EXPECT_EQ(campaign_headline(report), "… Still running; no failure so far");
+  EXPECT_EQ(campaign_headline(report), "… Still running; no finding so far");
   report.cells[0].violated = 1;
   report.findings.push_back({.id = "1", .target = "raft", .workload = "register", .anomaly = "stale-read"});
   EXPECT_EQ(campaign_exit_code(report), 1);
-  EXPECT_EQ(campaign_headline(report), "✗ Still running; so far 1 failure, new");
+  EXPECT_EQ(campaign_headline(report), "✗ Still running; so far 1 finding");
 }
 
 TEST(CampaignVerdict, RunsThatWereNotDoneAreNotClean) {

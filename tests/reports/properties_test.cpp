@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "reports/campaign/campaign_lines.hpp"
 #include "samples.hpp"
 
 namespace faultline {
@@ -58,8 +59,9 @@ TEST(Properties, AHuntAddsUpTheEvidenceButNoRunMakesUpForAnothersDoubt) {
   };
   for (const std::uint64_t times : {0U, 3U, 4U}) add_stored(failover_met(times));
   EXPECT_EQ(campaign_exit_code(hunt), 0);
-  for (const std::string& text : {render_campaign_terminal(hunt, true), render_campaign_markdown(hunt),
-                                  render_campaign_html(hunt), render_campaign_junit(hunt)})
+  for (const std::string& text :
+       {reports::campaign_for_terminal(hunt, "", {.verbose = true}), render_campaign_markdown(hunt),
+        render_campaign_html(hunt), render_campaign_junit(hunt)})
     EXPECT_NE(text.find("7 of 7 times"), std::string::npos) << text.substr(0, 40);
 
   Property doubtful = failover_met(1);

@@ -205,6 +205,6 @@ if not os.path.exists('{self.folder}/h/runs') or not any(os.path.exists(run.path
 print('panic: planted', flush=True)
 """)
         self.write('known.toml', 'known = [{ target = "store", class = "logged", until = 2020-01-01, why = "filed" }]')
-        self.expect('faultline hunt --system store --nemesis pause --known known.toml --time-limit 1s --budget 300ms --parallel 1 --out h', 1, r'✗ \w{8} .* \(overdue;')
+        self.expect('faultline hunt --system store --nemesis pause --known known.toml --time-limit 1s --budget 300ms --parallel 1 --out h', 1, r'1 ✗ .* \(overdue\).*It was accepted until')
         self.assertEqual([one['known'] for one in self.json_in('h/hunt.json')['findings'].values()], [False])
         self.sh('grep -r "the first attempt breaks" h/runs/*/1')

@@ -48,7 +48,7 @@ class Released(WithStore):
     def test_slow_its_hunt_resumes_under_the_same_ids(self):
         for budget in (20, 60, 180):
             result = json.loads(self.sh(f'faultline campaign hunt.toml --out hunt --history nights --budget {budget}s --json', 1))
-            self.assertNotRegex(self.said, r'✗ \w{8} ')
+            self.assertNotRegex(self.said, r'(?m)^✗ ')
             if all(one['cause'] for one in result['findings']):
                 break
         self.assertEqual(({one['id']: bool(one['cause']) for one in result['findings']}, result['new']), ({CRASH: True, ANOMALY: True}, 0))

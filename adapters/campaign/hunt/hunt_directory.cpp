@@ -3,6 +3,7 @@
 #include <faultline/formats.hpp>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <fstream>
 
@@ -99,7 +100,7 @@ Result<CampaignReport> write_hunt_pages(const Matrix& matrix, const HuntState& s
   return write_campaign_pages(matrix, {{pages.out, std::move(results).value()}}, pages, console);
 }
 
-Result<HuntState> merge_hunts(Matrix& matrix, const std::vector<std::string>& shards, const CampaignPages& pages) {
+Result<MergedHunt> merge_hunts(Matrix& matrix, const std::vector<std::string>& shards, const CampaignPages& pages) {
   const fs::path& out = pages.out;
   HuntState merged{.is_finished = true};
   std::set<fs::path> taken;
@@ -130,16 +131,19 @@ Result<HuntState> merge_hunts(Matrix& matrix, const std::vector<std::string>& sh
       if (auto copied = copy_tree(from, to); !copied) return copied.error();
     }
   }
+  std::string why_unfinished = merged.is_finished ? "" : "A shard did not use up its budget.";
   for (const std::string& part : parts) {
-    if (!part.ends_with(fmt::format("/{}", parts.size()))) merged.is_finished = false;
+    if (!part.ends_with(fmt::format("/{}", parts.size())))
+      why_unfinished = fmt::format("Shards are missing: this result has only {}.", fmt::join(parts, ", "));
   }
+  merged.is_finished = why_unfinished.empty();
   if (auto written = write_file(out / "results.jsonl", results_header(whole, matrix.name) + lines); !written)
     return written.error();
   matrix.baseline = baseline_of(campaigns_before(whole.began, pages.history, matrix.name, nullptr));
   FindingTally tally(matrix, whole.began.substr(0, 10), out.string());
   for (const Record& record : all_records) tally.add(record);
   if (auto written = write_hunt_state(out, merged, tally); !written) return written.error();
-  return merged;
+  return MergedHunt{std::move(merged), std::move(why_unfinished)};
 }
 
 }  // namespace faultline::campaign

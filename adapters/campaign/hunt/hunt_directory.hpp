@@ -31,7 +31,12 @@ std::optional<std::filesystem::path> unfinished_hunt_in(const std::filesystem::p
 Result<CampaignReport> write_hunt_pages(const Matrix& matrix, const HuntState& state, CampaignPages pages,
                                         Progress& console);
 
+struct MergedHunt {
+  HuntState state;
+  std::string why_unfinished;  // a sentence; empty if all shards are there, and each has used up its budget
+};
+
 // Writes the results, state and findings of all shards to `pages.out`, and adds their runs and baseline to the matrix.
-Result<HuntState> merge_hunts(Matrix& matrix, const std::vector<std::string>& shards, const CampaignPages& pages);
+Result<MergedHunt> merge_hunts(Matrix& matrix, const std::vector<std::string>& shards, const CampaignPages& pages);
 
 }  // namespace faultline::campaign

@@ -99,7 +99,7 @@ void HuntEngine::finish_run(const PlannedRun& planned, EndedRun ended) {
   state_.cpu_seconds += record.measured.cpu_seconds;
   if (planned.tests && record.operations == 0 && planner_.walks().give_up_single_node(*planned.tests)) {
     (void)live::remove_tree(folder_.path() / "runs" / planned.spec.id).ok();
-    return console_.note("a cluster of one node does not serve, so no further walk has that size");
+    return console_.note("a cluster of one node does not serve, so the hunt leaves that size out");
   }
   add_run(planned, std::move(ended));
   save();
@@ -167,7 +167,7 @@ void HuntEngine::show_progress() {
     return fmt::format("{}:{:02}", time / minutes(1), time % minutes(1) / seconds(1));
   };
   std::string activity = activity_.text();
-  if (activity.empty() && !shrinking_.empty()) activity = "fewer faults for " + shrinking_.begin()->first;
+  if (activity.empty() && !shrinking_.empty()) activity = "a finding again, with fewer faults";
   console_.progress(fmt::format("{} / {}  {} found{}{}", clock(spent()), clock(matrix_.budget.total),
                                 state_.findings.size(), activity.empty() ? "" : "  trying: ", harmless_line(activity)));
   if (pool_.has_stopped() || !(std::exchange(has_news_, false) || watch_.elapsed() >= next_page_)) return;

@@ -7,6 +7,7 @@
 #include "adapters/platform/spelling.hpp"
 #include "hunt_engine.hpp"
 #include "nemesis/fields.hpp"
+#include "reports/finding_title.hpp"
 #include "run_facts.hpp"
 
 namespace faultline::campaign {
@@ -46,9 +47,11 @@ bool HuntEngine::adopt_findings(const Record& record, const fs::path& directory,
     std::erase_if(work.common_groups, [&](const std::string& group) { return !groups.contains(group); });
     if (is_new) {
       has_news_ = is_adopted = true;
-      console_.note(fmt::format("{} {}  {} ({}, {}): {}", seen.known.is_accepted ? "known" : "✗", seen.id,
-                                harmless_line(finding_name(seen.finding)), record.planned->options.at("workload"),
-                                stage_text(found.stage), harmless_line(clip(seen.finding.sentence, 300))));
+      // The result tells the finding in full.
+      const std::string title = reports::distinct_title(seen.finding.detector, seen.finding.cause);
+      console_.note((seen.known.is_accepted ? "Known: " : "✗ ") + title);
+      console_.log(fmt::format("  {}  {} ({}, {})", seen.id, harmless_line(finding_name(seen.finding)),
+                               record.planned->options.at("workload"), stage_text(found.stage)));
     } else if (is_better(found, work)) {
       // The bundle stays until this run's finding has recurred.
       work.directory = found.directory;
@@ -178,7 +181,7 @@ void HuntEngine::finish_shrinking(const std::string& id, const std::string& sour
     work = std::move(result);
     has_news_ = true;
     if (!work.shrunk.empty())
-      console_.note(harmless_line(fmt::format("  {}  {}: {}", id, finding_name(work.finding), work.shrunk)));
+      console_.log(harmless_line(fmt::format("  {}  {}: {}", id, finding_name(work.finding), work.shrunk)));
   }
   for (const Value& other : items_in(printed.get("other_findings"))) add_side_finding(as_string(other.get("run")));
   save();

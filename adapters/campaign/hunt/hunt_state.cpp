@@ -2,11 +2,14 @@
 
 #include <faultline/formats.hpp>
 
+#include <algorithm>
+
 #include "adapters/campaign/suite/compare/rechecks.hpp"
 #include "adapters/campaign/suite/stored_cases.hpp"
 #include "adapters/campaign/suite/suite_results.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "nemesis/fields.hpp"
+#include "reports/campaign/campaign_words.hpp"
 
 namespace faultline::campaign {
 
@@ -30,6 +33,12 @@ std::vector<HuntSituation> situations_of(composed::Experience experience) {
                           .lack = experience.lacks[name]});
   }
   return situations;
+}
+
+// Episodes count only the leaders that they set out to replace, and every run counts all that it saw.
+void count_all_leader_changes(std::vector<HuntSituation>& situations, std::uint64_t leader_changes) {
+  const auto replaced = std::ranges::find(situations, reports::leader_change_situation, &HuntSituation::name);
+  if (replaced != situations.end() && leader_changes > 0) replaced->times = leader_changes;
 }
 
 // Walks take the place of most episodes, so only what they lack is a gap.
@@ -74,12 +83,14 @@ void HuntState::amend(CampaignReport& report, const std::string& directory) cons
   hunt.recovery_seconds = std::chrono::duration<double>(recovery_time).count();
   hunt.episodes = episodes.episodes + walks.walks;
   hunt.situations = situations_of(episodes);
+  count_all_leader_changes(hunt.situations, report.coverage.leader_changes);
   if (walks.walks > 0) add_steps_of_walks(hunt.situations, walks);
   for (const std::string& workload : workloads) {
     if (std::ranges::count(report.cells, workload, &CampaignCell::workload) == 0)
       hunt.workloads_never_run.push_back(workload);
   }
-  const reports::SuiteReport results = suite_results(suite, "");
+  reports::SuiteReport results = suite_results(suite, "");
+  results.findings = report.findings;
   if (!suite.empty()) report.properties.push_back(reports::suite_property(results));
   name_tests_of(report.findings, suite, results);
   report.seconds = seconds;

@@ -5,10 +5,14 @@
 
 #include <fmt/format.h>
 
+#include <set>
+
 #include "adapters/live/leftovers/mounts.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "hunt_directory.hpp"
+#include "reports/suite/suite_report.hpp"
+#include "reports/words.hpp"
 #include "run_facts.hpp"
 
 namespace faultline::campaign {
@@ -37,6 +41,9 @@ SuiteEngine::SuiteEngine(Matrix& matrix, SuiteCases& cases, FindingTally& tally,
 PoolEnd SuiteEngine::run() {
   console_.phase("suite");
   for (start_next(); pool_.wait(); start_next()) show_progress();
+  std::string_view reason = reports::out_of_budget;
+  if (pool_.has_stopped()) reason = pool_.end().interrupted ? "the suite was interrupted" : "the suite stopped early";
+  planner_.drop_open_cases(reason);
   std::error_code is_in_use;
   for (const std::string& schedule : schedules_) std::filesystem::remove(schedule, is_in_use);
   for (const char* name : {"work", "runs"}) std::filesystem::remove(setup_.out / name, is_in_use);
@@ -128,9 +135,13 @@ void SuiteEngine::announce_results() {
 }
 
 void SuiteEngine::show_progress() {
-  console_.progress(fmt::format("{} s  variants left: {}  clusters: {} running, {} done",
-                                watch_.elapsed() / std::chrono::seconds(1), planner_.cases_left(), pool_.running(),
-                                matrix_.runs.size()));
+  std::set<std::string_view> open_tests;
+  for (const SuiteCase& one : cases_) {
+    if (one.lack.empty() && !settled_.contains(one.test)) open_tests.insert(one.test);
+  }
+  console_.progress(fmt::format("{} s  {} to go  {} running", watch_.elapsed() / std::chrono::seconds(1),
+                                reports::counted(open_tests.size(), "test"),
+                                reports::counted(pool_.running(), "cluster")));
 }
 
 }  // namespace faultline::campaign

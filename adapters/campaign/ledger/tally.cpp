@@ -176,8 +176,9 @@ bool FindingTally::is_known(const Record& record) const {
 void FindingTally::add(const Record& record) {
   const RunSpec& run = matrix_.runs[record.index];
   if (run.canary != none) return;
-  ++runs_by_cell_[run.cell];
+  // A run that broke could not have shown a finding.
   if (record.outcome == Outcome::broken) return;
+  ++runs_by_cell_[run.cell];
   ++runs_by_workload_and_faults_[{matrix_.cells[run.cell].workload, injected_kinds(record)}];
   for (const std::string& setting : sampled_settings(record)) {
     ++runs_by_setting_[setting];

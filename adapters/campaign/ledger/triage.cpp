@@ -131,8 +131,8 @@ CampaignReport Triage::report() const {
     if (cell.idle == 0 || cell.idle < done_[c] || !shard_whole_) continue;
     cell.unknown = std::exchange(cell.idle, 0);
     if (!cell.canary)
-      report.unknowns.push_back(
-          {cell.target + " × " + cell.workload + " × " + cell.nemesis, "no fault had an effect in any of its runs", 0});
+      report.unknowns.push_back({cell.target + " × " + cell.workload + " × " + cell.nemesis,
+                                 "each of its runs had a fault that took no effect", 0});
   }
   report.findings = tally_.findings();
   report.tested = goals_.sums(shard_whole_);

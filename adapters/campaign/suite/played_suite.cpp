@@ -8,6 +8,7 @@
 
 #include "adapters/campaign/suite/compare/rechecks.hpp"
 #include "nemesis/fields.hpp"
+#include "reports/causes/broken_rules.hpp"
 #include "stored_cases.hpp"
 
 namespace faultline::campaign {
@@ -111,7 +112,11 @@ reports::SuiteReport PlayedSuite::report(const std::string& directory) const {
   report.directory = directory;
   report.seed = seed;
   report.seconds = seconds;
-  if (messages) report.notes = notes_on_messages(cases, *messages);
+  if (messages) {
+    const std::vector<RuleViolation> guesses = guessed_violations(cases);
+    report.notes = reports::message_notes(*messages, guesses);
+    report.main_notes = reports::main_message_notes(*messages, guesses);
+  }
   const TestMarks marks = marks_of(cases, report);
   report.marks = marks_to_value(marks);
   if (baseline) report.comparison = baseline->compare(marks);

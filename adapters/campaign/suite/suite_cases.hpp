@@ -72,6 +72,8 @@ struct SuiteCase {
   bool runs_alone = false;  // It has a cluster to itself, and is played several times there.
   std::string lack = {};    // why it does not apply; empty if it does
 
+  std::string why_dropped = {};  // why the suite gives it no further run; empty while it is open, or if it needs none
+
   // These count runs.
   std::size_t passes = 0, misses = 0;
   std::string missed_step = {};

@@ -33,7 +33,7 @@ composed::TestResult result_of(const composed::EpisodeRecord& episode) {
   if (const std::string reason = why_skipped(episode); !reason.empty()) return {.detail = reason};
   if (!episode.test_result) return {.detail = "the run ended before the test did"};
   if (episode.test_result->reach == composed::TestResult::Reach::reached && episode.ended == no_time)
-    return {.detail = "the run ended before the test was audited"};
+    return {.detail = "the run ended before the test's last checks"};
   return *episode.test_result;
 }
 
@@ -157,13 +157,14 @@ SuitePlanner::Runs SuitePlanner::runs_owed(const SuiteCase& one, const Problems&
   constexpr std::size_t most_unexplained = 2;
   const FoundProblem* blocker = problems.blocker_of(one);
   if (!one.lack.empty() || problems.has_failed_premise(one)) return {};
+  constexpr std::string_view after_failure = "its test had already failed";
   // A known finding must not hide a new one. But where the baseline has stopped at a failure, the variants after it
   // would show other symptoms of that bug as new.
   const auto ends_test = [&](const Incident& incident) {
     return !incident.is_known || (use_ == Use::suite && baseline_.has_failed(one.test));
   };
   if (const FoundProblem* own = problems.broken_rule_of(one.test); own != nullptr && ends_test(*own->incident))
-    return {};
+    return {.why_none = after_failure};
   std::size_t passes = 0, unexplained = 0;
   bool has_failed = false, has_suspect = false;
   for (const SuiteCase& other : cases_) {
@@ -176,11 +177,13 @@ SuitePlanner::Runs SuitePlanner::runs_owed(const SuiteCase& one, const Problems&
     unexplained += other.blame == Blame::foreign || is_blocked ? 1 : 0;
   }
   const bool is_premise = !one.is_named && is_fundamental_case(one);
-  if ((has_failed || has_suspect) && !is_premise) return {};
+  if (has_failed && !is_premise) return {.why_none = after_failure};
+  if (has_suspect && !is_premise) return {.why_none = "an earlier finding of its test was still being examined"};
   if (one.blame == Blame::suspected) return {needs_repeat(one) ? 1U : 0U, needs_control(one) ? 1U : 0U};
   // Many a situation is a race, so a test that nothing has reached yet gets more tries.
   const std::size_t most_misses = passes == 0 && !one.runs_alone && !one.is_undecided ? 3 : 2;
-  const bool is_given_up = one.misses + 1 >= most_misses + one.wanted_passes || unexplained >= most_unexplained;
+  const bool is_given_up = one.misses + 1 >= most_misses + one.wanted_passes;
+  if (unexplained >= most_unexplained) return {.why_none = "its test kept meeting findings of other rules"};
   if (one.blame != Blame::cleared || blocker != nullptr || is_given_up) return {};
   return {one.wanted_passes - std::min(one.wanted_passes, one.passes)};
 }
@@ -189,8 +192,9 @@ void SuitePlanner::review() {
   const Problems problems(cases_);
   owed_.clear();
   unsettled_.clear();
-  for (const SuiteCase& one : cases_) {
+  for (SuiteCase& one : cases_) {
     owed_.push_back(runs_owed(one, problems));
+    one.why_dropped = owed_.back().why_none;
     const FoundProblem* blocker = problems.has_failed_premise(one) ? problems.blocker_of(one) : nullptr;
     if (blocker == nullptr || blocker->incident->is_known) owed_.back().rechecks = rechecks_owed(one, cases_);
     if (!is_open(owed_.size() - 1) || use_ != Use::suite) continue;
@@ -340,6 +344,12 @@ void SuitePlanner::set_common_lack(const std::string& lack) {
   }
   common_lack_ = lack;
   review();
+}
+
+void SuitePlanner::drop_open_cases(std::string_view reason) {
+  for (std::size_t index = 0; index < cases_.size(); ++index) {
+    if (is_open(index)) cases_[index].why_dropped = reason;
+  }
 }
 
 // A system that does not survive a restart would show that after every test. A power loss gives way to a kill.

@@ -8,7 +8,6 @@
 #include "adapters/platform/spelling.hpp"
 #include "history/base/phrases.hpp"
 #include "problems.hpp"
-#include "reports/causes/broken_rules.hpp"
 
 namespace faultline::campaign {
 namespace {
@@ -33,16 +32,18 @@ reports::SuiteVariant result_of_case(const SuiteCase& one, const Problems& probl
   }
   if (one.blame == Blame::own)
     return {one.variant, one.main_incident().is_known ? SuiteState::known : SuiteState::failed};
-  if (one.blame == Blame::suspected || one.blame == Blame::foreign) return {one.variant, SuiteState::not_run};
+  if (one.blame == Blame::suspected || one.blame == Blame::foreign)
+    return {one.variant, SuiteState::not_run, "it met a finding that was not shown to be of its rule"};
   if (one.is_undecided) return {one.variant, SuiteState::undecided, one.missed_step};
   for (const BrokenRule& rule : problems.broken_rules()) {
     if (one.passes > 0 && rule.sighting->incident.finding.empty() && rule.tests.contains(one.test))
       return {one.variant, SuiteState::not_reached,
-              "no harm showed, but the messages seem to break the rule " + rule.sighting->violation->rule};
+              "it had no finding, but the messages seem to break the rule " + rule.sighting->violation->rule};
   }
   if (one.passes > 0) return {one.variant, SuiteState::passed};
   if (!one.lack.empty()) return {one.variant, SuiteState::inapplicable, one.lack};
-  return {one.variant, one.misses > 0 ? SuiteState::not_reached : SuiteState::not_run, one.missed_step};
+  if (one.misses > 0) return {one.variant, SuiteState::not_reached, one.missed_step};
+  return {one.variant, SuiteState::not_run, one.why_dropped};
 }
 
 // A pass with one choice of settings must not hide that another choice was not reached.
@@ -51,9 +52,8 @@ reports::SuiteVariant result_of_variant(const std::vector<const SuiteCase*>& cas
   std::string gap;
   for (const SuiteCase* one : cases) {
     const reports::SuiteVariant& result = results.emplace_back(result_of_case(*one, problems));
-    if (result.state == SuiteState::not_reached)
-      gap = fmt::format("not reached with{}: {}", settings_text(*one), result.detail);
-    if (result.state == SuiteState::not_run && gap.empty()) gap = "not run with" + settings_text(*one);
+    if (result.state == SuiteState::not_reached || (result.state == SuiteState::not_run && gap.empty()))
+      gap = fmt::format("not tested with{}: {}", settings_text(*one), result.why_untested());
   }
   reports::SuiteVariant best = std::ranges::min(results, {}, &reports::SuiteVariant::state);
   if (best.state == SuiteState::passed) best.detail = gap;
@@ -72,26 +72,32 @@ void mark_failed(reports::SuiteTest& test, const FoundProblem& problem) {
              was_playing ? "" : "seen during " + played.name()};
 }
 
+bool fits_rule(const Incident& incident, const SuiteCase& one) {
+  return !incident.harm || suite::find_test(one.test).value()->harms.contains(*incident.harm);
+}
+
 // Why the harm is not laid to the rule of the test that was playing.
 std::string why_unexplained(const FoundProblem& problem) {
   using enum Incident::Circumstance;
   const SuiteCase& one = *problem.shown_by;
   switch (problem.incident->circumstance) {
-    case control: return fmt::format("It also comes if {} is played without its decisive step.", one.name());
+    case control:
+      return fmt::format("No test explains it: it also comes in {} without the step that tests the rule.", one.name());
     case restart:
-      return fmt::format("It came when all nodes had been killed, after {} had passed its audit.", one.name());
+      return fmt::format("No test explains it: it came when all nodes were killed after {} had passed.", one.name());
     case power_loss:
-      return fmt::format("It came when all nodes had lost power, after {} had passed its audit.", one.name());
+      return fmt::format("No test explains it: it came when all nodes lost power after {} had passed.", one.name());
     case unrelated:
-      return fmt::format("It came during {}, but before the decisive step, or is not what that rule prevents.",
-                         one.name());
+      return fmt::format("No test explains it: it came during {}, but {}.", one.name(),
+                         fits_rule(*problem.incident, one) ? "not after the step that tests the rule"
+                                                           : "is not what that rule prevents");
     case fitting: break;
   }
-  if (one.blame == Blame::suspected) return fmt::format("It came during {}, and was not examined further.", one.name());
+  const std::string opening = "No test explains it: it came during " + one.name();
+  if (one.blame == Blame::suspected) return opening + ", and the suite ended before it had been examined.";
   if (one.controls > 0 && one.clean_controls == 0)
-    return fmt::format("It came during {}, which could not be played without its decisive step for comparison.",
-                       one.name());
-  return fmt::format("It came during {}, but did not recur reliably when that was played alone.", one.name());
+    return opening + ", which could not be played without the step that tests the rule, for comparison.";
+  return opening + ", but did not recur reliably when that was played alone.";
 }
 
 reports::SuiteProblem reported_problem(const FoundProblem& problem, const std::string& command) {
@@ -166,12 +172,12 @@ reports::SuiteReport suite_results(const SuiteCases& cases, const std::string& c
   return report;
 }
 
-std::vector<std::string> notes_on_messages(const SuiteCases& cases, const MessageSummary& summary) {
+std::vector<RuleViolation> guessed_violations(const SuiteCases& cases) {
   std::vector<RuleViolation> guesses;
   for (const BrokenRule& rule : broken_rules_in(cases)) {
     if (rule.sighting->incident.finding.empty()) guesses.push_back(*rule.sighting->violation);
   }
-  return reports::message_notes(summary, guesses);
+  return guesses;
 }
 
 }  // namespace faultline::campaign

@@ -14,7 +14,7 @@ reports::SuiteReport suite_results(const SuiteCases& cases, const std::string& c
 // An option or key of a run as `faultline suite` takes it: "--reads lease", "--set batch=2".
 std::string setting_words(const std::string& key, const std::string& value);
 
-// The lines of SuiteReport::notes.
-std::vector<std::string> notes_on_messages(const SuiteCases& cases, const MessageSummary& summary);
+// The rules that the messages only seem to break, since the meaning of their fields is a guess. These are no findings.
+std::vector<RuleViolation> guessed_violations(const SuiteCases& cases);
 
 }  // namespace faultline::campaign

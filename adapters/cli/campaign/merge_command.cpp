@@ -123,10 +123,10 @@ Result<CampaignReport> merge_shards_of_hunt(campaign::Matrix matrix, const std::
                                             const std::vector<std::string>& folders, campaign::CampaignPages pages,
                                             Console& console) {
   if (auto prepared = prepare_merged(pages.out, matrix, toml); !prepared) return prepared.error();
-  const auto state = merge_hunts(matrix, folders, pages);
-  if (!state) return state.error();
-  if (!state.value().is_finished) pages.stopped = "A shard is missing, or did not use up its budget.";
-  return write_hunt_pages(matrix, state.value(), pages, console);
+  const auto merged = merge_hunts(matrix, folders, pages);
+  if (!merged) return merged.error();
+  pages.stopped = merged.value().why_unfinished;
+  return write_hunt_pages(matrix, merged.value().state, pages, console);
 }
 
 }  // namespace

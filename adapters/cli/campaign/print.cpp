@@ -1,10 +1,11 @@
 #include "print.hpp"
 
-#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include "adapters/campaign/moved_pages.hpp"
 #include "adapters/campaign/pages.hpp"
+#include "reports/campaign/campaign_lines.hpp"
+#include "reports/finding_title.hpp"
 
 namespace faultline::cli {
 
@@ -12,9 +13,9 @@ void print_campaign(const CampaignReport& report, const std::filesystem::path& o
   const CampaignReport from_here = campaign::with_relative_commands(report);
   console.summary(render_campaign_markdown(from_here));
   if (!console.json()) {
-    console.result(render_campaign_terminal(from_here, console.style().utf8));
-    // A hunt has named its page above its verdict.
-    if (!report.hunt) console.result(fmt::format("report: {}\n", (out / "index.html").string()));
+    // A hunt's commands name its folder as from here, and so does the path of its page.
+    const std::filesystem::path folder = report.hunt ? std::filesystem::path(from_here.folder) : out;
+    console.result(reports::campaign_for_terminal(from_here, (folder / "index.html").string(), console.style()));
     return;
   }
   const CampaignCounts counts = campaign_counts(report);
@@ -38,7 +39,11 @@ void print_campaign(const CampaignReport& report, const std::filesystem::path& o
   if (!report.unwritten.empty()) object["unwritten"] = report.unwritten;
   object["findings"] = nlohmann::ordered_json::array();
   for (const CampaignFinding& f : report.findings)
-    object["findings"].push_back({{"id", f.id}, {"class", f.anomaly}, {"cause", f.cause}, {"repro", f.repro}});
+    object["findings"].push_back({{"id", f.id},
+                                  {"class", f.anomaly},
+                                  {"cause", f.cause},
+                                  {"title", reports::finding_title(f)},
+                                  {"repro", f.repro}});
   console.result(object.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n");
 }
 

@@ -158,19 +158,20 @@ std::string suite_page() {
   std::string page = "[The Raft suite](../your-store/suite.md) explains how to run them.\n";
   for (const suite::Topic& topic : suite::topics()) {
     page += fmt::format("\n## {}\n{}", topic.title,
-                        table_head({"test", "rule", "situation", "decisive facts of its first variant", "variants"}));
+                        table_head({"test", "rule", "title of a failure", "situation",
+                                    "decisive facts of its first variant", "variants"}));
     for (const suite::Test& test : topic.tests)
       page += table_row({fmt::format("`{}`", test.name), fmt::format("{} ({})", test.title, test.source),
-                         std::string(test.story),
+                         std::string(test.failure.title), std::string(test.story),
                          fmt::format("{}", fmt::join(suite::needs_of(test, test.variants.front()).value().facts, "; ")),
                          as_code(test.variants)});
   }
-  page += "\n## Rules of messages\n" + table_head({"id", "rule", "broken if", "needs"});
+  page += "\n## Rules of messages\n" + table_head({"id", "rule", "title of a failure", "broken if", "needs"});
   for (const RaftRuleInfo& rule : raft_rules()) {
     const std::string needs = fmt::format("{}{}", rule.needs_all_messages ? "all messages" : "",
                                           rule.needs_fixed_members ? ", fixed members" : "");
     page += table_row({fmt::format("`{}`", rule.id), fmt::format("{} ({})", rule.title, rule.source),
-                       std::string(rule.broken_if), needs});
+                       std::string(rule.failure), std::string(rule.broken_if), needs});
   }
   return page;
 }

@@ -133,8 +133,11 @@ void announce_tests(reports::SuiteReport report, const std::vector<std::string_v
     if (!has_mark || std::ranges::count(names, test.name) == 0) continue;
     const auto problem = std::ranges::find(report.problems, test.name, &reports::SuiteProblem::id);
     if (problem != report.problems.end()) accounts.complete(*problem, report);
-    for (const std::string& line : split(render_suite_test(report, test, {.utf8 = console.style().utf8}), '\n')) {
-      if (!line.empty()) console.note(line);
+    const std::string line = render_suite_test(report, test, {.utf8 = console.style().utf8});
+    if (test.state() == reports::SuiteState::failed) {
+      console.note(line);
+    } else {
+      console.log(line);
     }
   }
 }

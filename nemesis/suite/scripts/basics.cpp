@@ -203,7 +203,7 @@ Topic basic_tests() {
        .failure = {"Partitions under load led to wrong data", wrong_data()},
        .story = "Several clients keep writing while three leaders in a row are cut off.",
        .source = "Raft paper, section 5.4",
-       .advice = "Many mistakes can fail this test, so fix the other problems first.",
+       .advice = "Many mistakes can fail this test, so fix the other findings first.",
        .variants = {"plain", "reads"},
        .script = partitions,
        .harms = any_harm(),

@@ -97,9 +97,9 @@ class Nodes(AsAUser):
 
     def test_the_suite_steers_a_raft_by_its_messages(self) -> None:
         suite = f'faultline suite {TARGET} --test shorter-log --parallel 1'
-        self.expect(f'{suite} --server-flags lin-kv', 0, 'messages were read as JSON.*1 passed')
-        self.expect(f'{suite} --server-flags "lin-kv votes-for-any-log"', 1, '1 failed')
+        self.expect(f'{suite} --server-flags lin-kv', 0, 'messages were read as JSON.*✓ 1 test passed')
+        self.expect(f'{suite} --server-flags "lin-kv votes-for-any-log"', 1, '0 of 1 test passed')
         self.expect(f'{suite} --server-flags lin-kv --set maelstrom.term=epoch', 2, 'no term .*--set maelstrom.term=FIELD')
 
     def test_the_suite_stops_a_leader_before_it_announces_a_commit(self) -> None:
-        self.expect(f'faultline suite {TARGET} --test new-leader-read:plain --server-flags "lin-kv early-read"', 1, '1 failed')
+        self.expect(f'faultline suite {TARGET} --test new-leader-read:plain --server-flags "lin-kv early-read"', 1, '0 of 1 test passed')

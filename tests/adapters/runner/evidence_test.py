@@ -175,12 +175,12 @@ class Mechanism(WithStore):
 
     def test_slow_a_hunt_injects_power_losses_without_an_option(self):
         self.needs_images()
-        self.expect(f'{self.HUNT} --without pause,rolling,clock,pressure,disk --budget 40s', 0, r'not tested: [\w, -]*slow-sync.*✓ Clean')
+        self.expect(f'{self.HUNT} --without pause,rolling,clock,pressure,disk --budget 40s', 0, r'not tested: [\w, -]*slow-sync.*✓ No finding in')
         self.assertGreater(self.goal('power', json.loads(self.read('h/campaign.json')))['count'], 0)
 
     def test_slow_a_hunt_names_the_power_losses_that_it_could_not_inject(self):
         self.without_images()
-        self.expect(f'{self.HUNT} --without pause,rolling,clock,pressure,disk --budget 30s', 0, r'not tested: power, slow-sync, power losses at crash points \(.*mapped\s+shared.*✓ Clean')
+        self.expect(f'{self.HUNT} --without pause,rolling,clock,pressure,disk --budget 30s', 0, r'not tested: power, slow-sync, power losses at crash points \(.*mapped\s+shared.*✓ No finding in')
         self.expect(f'{self.HUNT}2 --nemesis kill,power --budget 40s', 2, r'not tested: power \(it could not be injected')
 
     def test_a_campaign_is_unknown_if_no_run_of_a_cell_could_inject_a_fault(self):

@@ -48,7 +48,7 @@ class Suite(AsAUser):
     def test_a_budget_says_what_it_left_out_and_the_result_names_the_commit(self) -> None:
         shutil.copytree(ROOT / 'tests/adapters/systems/pyraft', self.folder / 'store')
         commit = self.sh('git init -q; git add store; git -c user.name=u -c user.email=u@localhost commit -qm Begin; git rev-parse HEAD')
-        self.expect('faultline suite --system store/http.toml --budget 1us --out out', 2, 'The budget left out .* all of .*old-leader')
+        self.expect('faultline suite --system store/http.toml --budget 1us --out out', 2, r'not tested: \d+ tests \(the budget ran out\)')
         self.assertEqual(json.loads(self.read('out/suite.json'))['commit'], commit[:12])
 
     def test_it_replaces_its_own_pages_and_not_the_users(self) -> None:
@@ -77,16 +77,16 @@ class Suite(AsAUser):
         self.sh(f'{suite} --reads index --out main')
         for shard in (1, 2):
             self.sh(f'{suite} --reads local --baseline main --shard {shard}/2 --out {shard}', 1)
-        self.expect('faultline merge 1 2', 1, 'Its cause is known.* New: 1 test fails: current-reads')
+        self.expect('faultline merge 1 2', 1, 'New: 1 test fails: current-reads; 1 finding 1 ✗ .*Its cause is known')
         self.sh('rm -r 1 2')
         problem = json.loads(self.read('merged/suite.json'))['problems'][0]
         link = re.search('href="([^"]*)">← All results', self.read(f'{problem["run"]}/report.html'))
         self.assertTrue(link and (self.folder / problem['run'] / link[1]).samefile(self.folder / 'merged/index.html'))
         self.sh(problem['repro'], 1)
 
-    def test_slow_a_failure_is_explained_at_once_and_outlasts_an_interrupt(self) -> None:
+    def test_slow_a_failure_is_named_at_once_and_outlasts_an_interrupt(self) -> None:
         suite = self.start('faultline suite --target raft --reads local --out out', stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
-        self.assertTrue(any('--test current-reads:' in line for line in suite.stderr))
+        self.assertTrue(any(line.startswith('✗ ') and '(current-reads:' in line for line in suite.stderr))
         suite.send_signal(signal.SIGINT)
         suite.communicate()
         result = json.loads(self.read('out/suite.json'))
@@ -99,7 +99,7 @@ class Suite(AsAUser):
         failure = result['tests'][0]['failure']
         self.assertIn('is sent a read', self.read('out/index.html'))
         self.assertIn(failure['repro'], ET.fromstring(self.read('out/junit.xml')).findtext('.//failure', ''))
-        self.expect(failure['repro'], 1, '0 passed, 1 failed')
+        self.expect(failure['repro'], 1, '✗ 1 finding; 0 of 1 test passed')
         self.expect(f'faultline report {failure["run"]}', 1, r'1\. n. leads term.*The test old-leader-read:pause is about this rule')
         self.sh(f'faultline replay {failure["run"]} --confirm --set reads=index')
         self.sh(f'faultline shrink {failure["run"]} --faults --candidates 3', 1)
@@ -112,10 +112,10 @@ class Suite(AsAUser):
 
     def test_slow_a_known_finding_does_not_fail_it(self) -> None:
         self.write('known.toml', '[[known]]\ntarget = "raft"\nclass = "stale-read"\nuntil = 2999-01-01\nwhy = "local reads"\n')
-        self.expect(STALE + ' --known known.toml --workload register', 0, '1 known to fail')
+        self.expect(STALE + ' --known known.toml --workload register', 0, 'Known: A deposed leader served a stale read.*✓ No new finding, and 1 known')
 
     def test_slow_correct_reads_pass_and_leave_no_runs(self) -> None:
-        self.expect(STALE.replace('local', 'index'), 0, '1 passed')
+        self.expect(STALE.replace('local', 'index'), 0, '✓ 1 test passed')
         self.assertEqual(sorted(path.name for path in self.folder.glob('out/*')), ['index.html', 'junit.xml', 'suite.json', 'summary.md'])
 
     def test_slow_an_interrupted_suite_is_reported_as_such(self) -> None:

@@ -10,7 +10,9 @@
 #include "adapters/campaign/suite/enumeration.hpp"
 #include "adapters/campaign/suite/stored_cases.hpp"
 #include "adapters/campaign/suite/suite_results.hpp"
+#include "history/base/phrases.hpp"
 #include "history/raft/raft_rules.hpp"
+#include "reports/campaign/screen.hpp"
 
 namespace faultline::campaign {
 namespace {
@@ -127,6 +129,10 @@ struct FakeSuite {
     EXPECT_EQ(planner.cases_left(), 0U);
     report = suite_results(cases, "suite");
     report.are_tests_named = !names.empty();
+    for (const reports::SuiteProblem& problem : report.problems) {
+      const FindingState state = problem.is_known ? FindingState::known : FindingState::fresh;
+      report.findings.push_back({.id = problem.finding, .anomaly = detector, .state = state});
+    }
     return report.exit_code();
   }
 
@@ -142,6 +148,9 @@ struct FakeSuite {
   [[nodiscard]] bool prints(const std::string& text) const {
     return render_suite_terminal(report, {}).find(text) != std::string::npos;
   }
+  [[nodiscard]] bool prints_if_verbose(const std::string& text) const {
+    return render_suite_terminal(report, {.verbose = true}).find(text) != std::string::npos;
+  }
 };
 
 const System correct = with(Behaviour::passes, {});
@@ -151,7 +160,7 @@ TEST(SuiteRules, ABrokenRuleFailsItsOwnTestAndNotTheOneThatWasPlaying) {
   EXPECT_EQ(suite.play(correct), 1);
   EXPECT_EQ(suite.problems(), "lost-at-commit");
   EXPECT_EQ(suite.others(), 1U);
-  EXPECT_TRUE(suite.prints("seen during late-vote:"));
+  EXPECT_TRUE(suite.prints_if_verbose("seen during late-vote:"));
 }
 
 TEST(SuiteRules, ARuleThatIsBrokenInOneSpecialWayFailsThatTest) {
@@ -164,7 +173,8 @@ TEST(SuiteRules, ARuleWhoseTestIsNotPlayedIsAProblemUnderItsOwnTitle) {
   FakeSuite suite{.names = {"late-vote"}, .breaking = {"late-vote"}};
   EXPECT_EQ(suite.play(correct), 1);
   EXPECT_EQ(suite.others(), 0U);
-  EXPECT_TRUE(suite.prints("Only acknowledged entries count"));
+  EXPECT_TRUE(suite.prints("1 ✗ A leader committed an entry without a majority\n"));
+  EXPECT_TRUE(suite.prints("The rule: Only acknowledged entries count"));
   EXPECT_EQ(suite_results(cases_from_value(cases_to_value(suite.cases)), "").problems.at(0).finding, "ab1e");
 }
 
@@ -256,12 +266,13 @@ TEST(Suite, AFailureIsLaidToItsOwnTestEvenIfItShowsLater) {
     EXPECT_EQ(fake.play(with(behaviour, {"figure-8"})), 1);
     EXPECT_EQ(fake.others(), 1U);
     EXPECT_EQ(fake.problems(), "figure-8");
-    EXPECT_TRUE(fake.prints("Without the decisive step, it did not come."));
+    EXPECT_TRUE(fake.prints_if_verbose("It did not come without the step that tests the rule."));
     EXPECT_TRUE(fake.prints("suite --test figure-8:"));
     const Options& settings = std::ranges::find(fake.cases, Blame::own, &SuiteCase::blame)->settings;
     EXPECT_TRUE(fake.prints(" --set batch=" + settings.at("parameters.batch") +
                             " --set mode=" + settings.at("parameters.mode") + " --set timeout=200ms\n"));
     EXPECT_EQ(fake.test("figure-8").variants.back().state, SuiteState::not_run);
+    EXPECT_EQ(fake.test("figure-8").variants.back().detail, "its test had already failed");
   }
 }
 
@@ -269,7 +280,7 @@ void expect_unexplained(const FakeSuite& fake, const std::string& reason) {
   EXPECT_EQ(fake.report.exit_code(), 1);
   EXPECT_EQ(fake.report.count(SuiteState::failed), 0U);
   EXPECT_EQ(fake.report.problems.size(), 1U);
-  EXPECT_TRUE(fake.prints("Harm that no test explains"));
+  EXPECT_TRUE(fake.prints("No test explains it"));
   EXPECT_TRUE(fake.prints(reason));
   EXPECT_FALSE(fake.prints("Look at"));
   EXPECT_NE(render_suite_junit(fake.report).find("<failure "), std::string::npos);
@@ -303,14 +314,14 @@ TEST(Suite, OnlyTheSameFindingIsARecurrence) {
 TEST(Suite, HarmThatAlsoComesWithoutTheDecisiveStepGivesNoCross) {
   FakeSuite fake;
   fake.play([](const auto& one) { return one.test == "figure-8" ? Behaviour::fails : Behaviour::passes; });
-  expect_unexplained(fake, "without its decisive step");
+  expect_unexplained(fake, "without the step that tests the rule");
   EXPECT_EQ(fake.test("figure-8").state(), SuiteState::blocked);
 }
 
 TEST(Suite, HarmBeforeTheDecisiveStepOrOfAnotherKindGivesNoCross) {
   FakeSuite early, crash{.detector = "crashed"};
   early.play(with(Behaviour::fails_early, {"figure-8"}));
-  expect_unexplained(early, "before the decisive step");
+  expect_unexplained(early, "not after the step that tests the rule");
   crash.play(with(Behaviour::fails, {"two-candidates"}));
   expect_unexplained(crash, "not what that rule prevents");
 }
@@ -320,7 +331,7 @@ TEST(Suite, HarmAtAFinalRestartFailsNoRule) {
   fake.play([](const auto& one) {
     return one.restart == ComposedEpisode::Restart::kill ? Behaviour::fails_at_restart : Behaviour::passes;
   });
-  expect_unexplained(fake, "had passed its audit");
+  expect_unexplained(fake, "when all nodes were killed after");
   EXPECT_EQ(fake.others(), 1U);
   EXPECT_EQ(fake.test("restart").state(), SuiteState::blocked);
 }
@@ -354,7 +365,8 @@ TEST(Suite, AFailedBasicIsOneProblemAndWhatNeedsItIsNeverPlayed) {
       FakeSuite fake{.is_finding_known = is_known};
       EXPECT_EQ(fake.play(without(basic)), is_known ? 0 : 1);
       EXPECT_EQ(fake.problems(), own);
-      EXPECT_EQ(fake.test(blocked).note(), std::string("blocked by ") + own);
+      EXPECT_EQ(fake.test(blocked).note(), std::string("not tested: it waits for the fix of ") + own);
+      EXPECT_TRUE(fake.prints("tests wait for the fix of finding 1\n"));
       EXPECT_TRUE(fake.test("figure-8").is_complete());
       for (const SuiteCase& one : fake.cases) EXPECT_TRUE(one.test == own || one.incidents.empty()) << one.name();
     }
@@ -365,7 +377,10 @@ TEST(Suite, ANewProblemComesBeforeAKnownOneWhichCannotHideIt) {
   FakeSuite fake{.finding_id = [](const auto& one) { return one.test; }, .known_ids = {"shorter-log"}};
   EXPECT_EQ(fake.play(with(Behaviour::fails, {"shorter-log", "figure-8"})), 1);
   EXPECT_EQ(fake.problems(), "figure-8 shorter-log");
-  EXPECT_TRUE(render_suite_terminal(fake.report, {}).starts_with("1 new problem and 1 known\n1 "));
+  EXPECT_TRUE(fake.prints("1 ✗ Copying entries of an old term to a majority led to wrong data\n"));
+  EXPECT_TRUE(fake.prints("2 – Known: The replicas differ (shorter-log:plain)\n\n✗ 1 new finding and 1 known; "));
+  EXPECT_FALSE(fake.prints("--test shorter-log"));
+  EXPECT_TRUE(fake.prints_if_verbose("--test shorter-log"));
 }
 
 TEST(Suite, WhateverFailsItEndsAndMarksNoTestWrongly) {
@@ -394,9 +409,10 @@ TEST(Suite, APassWithOneSettingDoesNotHideAMissWithAnotherInAnyFormat) {
       {.test = "torn-write", .variant = "plain", .settings = {{"parameters.batch", "8"}}, .misses = 2}};
   const reports::SuiteReport report = suite_results(cases, "");
   EXPECT_EQ(report.counts_text(), "1 passed (1 in part)");
-  for (const std::string& text : {render_suite_terminal(report, {}), render_suite_json(report),
+  EXPECT_NE(render_suite_terminal(report, {}).find("1 test passed (1 in part)"), std::string::npos);
+  for (const std::string& text : {render_suite_terminal(report, {.verbose = true}), render_suite_json(report),
                                   render_suite_junit(report), render_suite_html(report)})
-    EXPECT_NE(text.find("not reached with --set batch=8"), std::string::npos);
+    EXPECT_NE(text.find("not tested with --set batch=8"), std::string::npos);
 }
 
 TEST(Suite, AnotherVariantOfAFailedTestIsNoSecondProblem) {
@@ -431,7 +447,7 @@ TEST(Suite, AMissedVariantIsTriedAgainAndThenNamesItsStep) {
   });
   EXPECT_EQ(second_try.others(), 0U);
   EXPECT_EQ(never.play(with(Behaviour::misses, {"figure-8"})), 0);
-  EXPECT_TRUE(never.prints("not reached: n1 did not win"));
+  EXPECT_TRUE(never.prints("not tested: figure-8 (n1 did not win)"));
 }
 
 TEST(Suite, ATestWithoutAnAuditOrAVerdictDoesNotPass) {
@@ -487,6 +503,111 @@ TEST(Suite, AFailureOfOneShardOutweighsThePassOfAnother) {
   merge_cases(passing.cases, cases_from_value(cases_to_value(failing.cases)));
   const reports::SuiteReport merged = suite_results(passing.cases, "");
   EXPECT_EQ(suite_property(merged).state(), Property::State::broken);
+}
+
+TEST(SuiteTitles, EachTestAndRuleSaysWhatWentWrongBesideItsRule) {
+  std::set<std::string_view> titles;
+  for (const suite::Test* test : suite::tests_in_order()) {
+    EXPECT_FALSE(test->failure.title.empty() || test->failure.kinds.empty()) << test->name;
+    EXPECT_TRUE(titles.insert(test->title).second && titles.insert(test->failure.title).second) << test->name;
+  }
+  titles.clear();
+  for (const RaftRuleInfo& rule : raft_rules()) {
+    EXPECT_FALSE(rule.failure.empty()) << rule.id;
+    EXPECT_TRUE(titles.insert(rule.title).second && titles.insert(rule.failure).second) << rule.id;
+  }
+}
+
+TEST(SuiteTitles, AFindingThatDoesNotShowTheRuleBrokenKeepsItsOwnTitle) {
+  for (const auto& [detector, title] :
+       {std::pair("diverged", "A snapshot left a node with wrong data"), std::pair("crashed", "A node crashed"),
+        std::pair("stalled", "The cluster did not recover")}) {
+    FakeSuite fake{.names = {"snapshot-install"}, .detector = detector};
+    fake.play(with(Behaviour::fails, {"snapshot-install"}));
+    EXPECT_EQ(fake.problems(), "snapshot-install");
+    EXPECT_EQ(fake.report.title_of(fake.report.problems.at(0)), title);
+  }
+}
+
+std::size_t occurrences(const std::string& text, const std::string& part) {
+  std::size_t count = 0;
+  for (std::size_t at = text.find(part); at != std::string::npos; at = text.find(part, at + 1)) ++count;
+  return count;
+}
+
+// Beside its finding, it has as many reasons for untested tests as a small description and a busy machine give.
+reports::SuiteReport suite_with_one_finding(const std::string& failing) {
+  const std::string remedy = ", which this description lacks; add it as the manual shows under what to expose";
+  FakeSuite fake{
+      {.group_lacks = {{"membership", "it needs [membership]" + remedy}, {"disk", "it needs disk faults" + remedy}},
+       .size_lacks = {{5, "it takes 5 nodes" + remedy}}}};
+  fake.play([&](const ComposedEpisode& one) {
+    if (one.test == failing && !is_control(one)) return Behaviour::fails;
+    return one.test.starts_with("late-") ? Behaviour::misses : Behaviour::passes;
+  });
+  for (reports::SuiteTest& test : fake.report.tests) {
+    for (reports::SuiteVariant& variant : test.variants) {
+      if (variant.state == SuiteState::not_reached)
+        variant.detail = std::string(test.name) + " needs a message" + remedy;
+    }
+  }
+  fake.report.directory = "suites/mykv/20270101T020304Z";
+  fake.report.main_notes = {"18204 messages were read as JSON over HTTP, and tested 12 of 14 rules."};
+  fake.report.problems.at(0).sentence = "At index 54, n3 has other data than n1 and n2" + remedy + remedy + ".";
+  return fake.report;
+}
+
+TEST(SuiteTerminal, OneFindingIsToldOnceAndFitsThirtyLinesOfAHundredColumns) {
+  for (const char* failing : {"snapshot-install", "power-loss", "figure-8", "current-reads"}) {
+    for (const bool has_baseline : {false, true}) {
+      reports::SuiteReport report = suite_with_one_finding(failing);
+      if (has_baseline) report.comparison = {.newly_failing = {failing}, .fixed = {"lease"}, .still_passing = 30};
+      const std::string text = render_suite_terminal(report, {});
+      EXPECT_LE(reports::rows_on_screen(text), 30U) << text;
+      const reports::SuiteProblem& problem = report.problems.at(0);
+      for (const std::string& part : {report.title_of(problem), problem.sentence, problem.command + "\n"})
+        EXPECT_EQ(occurrences(text, part), 1U) << part << " in\n" << text;
+      EXPECT_EQ(occurrences(text, "…"), 0U) << text;
+      EXPECT_EQ(text.find("1 ✗ ") < text.find("Basics"), has_baseline) << text;
+    }
+  }
+}
+
+TEST(SuiteTerminal, ItsFirstScreensHaveNoWordsOfTheDetails) {
+  const reports::SuiteReport report = suite_with_one_finding("snapshot-install");
+  const std::string summary = render_suite_markdown(report);
+  for (const std::string& text : {render_suite_terminal(report, {}), summary.substr(0, summary.find("<details>"))}) {
+    for (const char* word : {"problem", "variant", "episode", "undecided", "blocked", "reached", "harm", "decisive"})
+      EXPECT_EQ(occurrences(text, word), 0U) << word << " in\n" << text;
+  }
+}
+
+TEST(SuiteTerminal, WhatPassedIsCountedByTopicAndListedOnlyIfVerbose) {
+  FakeSuite fake;
+  fake.play(with(Behaviour::fails, {"lost-at-commit"}));
+  EXPECT_TRUE(fake.prints("✓ Basics 9   ✓ Elections 9   ✗ Replication 5 of 6"));
+  for (const reports::SuiteTest& test : fake.report.tests) {
+    if (test.state() != SuiteState::passed) continue;
+    EXPECT_FALSE(fake.prints(std::string(test.title))) << test.name;
+    EXPECT_TRUE(fake.prints_if_verbose("✓ " + std::string(test.title))) << test.name;
+  }
+}
+
+TEST(SuiteTerminal, EachTestThatIsLeftOutOfAFullScreenIsCounted) {
+  std::vector<reports::MarkedLine> lines(5, {"–", "2 tests do not apply", 2});
+  EXPECT_EQ(split(reports::lines_within(lines, 3, {}), '\n').at(2), "– and 6 more; --verbose and the report list them");
+  EXPECT_EQ(occurrences(reports::lines_within(lines, 5, {}), "2 tests"), 5U);
+}
+
+TEST(SuiteReasons, ATestThatWasNotPlayedHasTheReasonForWhichItWasDropped) {
+  for (const std::string& reason : {std::string(reports::out_of_budget), std::string("the suite was interrupted")}) {
+    SuiteCases cases = enumerate_cases(choose_variants({"lease", "figure-8"}).value(), {});
+    SuitePlanner(cases, SuitePlanner::Use::suite).drop_open_cases(reason);
+    reports::SuiteReport report = suite_results(cases_from_value(cases_to_value(cases)), "");
+    EXPECT_EQ(occurrences(render_suite_terminal(report, {}), "not tested: figure-8, lease (" + reason + ")"), 1U);
+    report.has_run_out_of_time = true;
+    EXPECT_EQ(report.left_out() == "The budget left out 2 tests.", reason == reports::out_of_budget);
+  }
 }
 
 TEST(Suite, NoTextOfTheSystemBecomesMarkup) {

@@ -111,8 +111,8 @@ class FirstRun(AsAUser):
         self.describe(LINES + '[defaults]\nrate = "50/s"\n', 'fails-over-within = "3s"\n')
         self.expect(DOCTOR, 0, 'only n1 serves writes.* ok failover the others served a write while n1 was cut off')
         self.expect(DOCTOR + '--set flaw=needs-all', 3, 'wrong failover n2, n3 served no write within 3 s')
-        self.expect('faultline hunt --system system.toml --set flaw=needs-all --nemesis partition --budget 35s --parallel 2', 1,
-                    r'no failover: a connected majority served no write \(register, usual settings\)')
+        self.expect('faultline hunt --system system.toml --set flaw=needs-all --nemesis partition --budget 35s --parallel 2 --verbose', 1,
+                    r'no failover: a connected majority served no write \(register, usual settings\).*1 ✗ A connected majority served no write')
 
     def test_slow_a_hunt_notices_that_deletes_do_nothing(self):
         self.describe(LINES)

@@ -156,10 +156,10 @@ class Findings(WithStore):
 
     def test_slow_the_same_hunt_of_the_correct_server_is_clean_and_says_what_happened(self):
         self.assertEqual(self.hunt('', 0)['episodes']['count'], 200)
-        self.assertRegex(self.said, r'never seen: \d+ of \d+ situations: a leader was replaced')
+        self.assertRegex(self.said, r'not seen to reach \d+ of \d+ situations, such as: a leader was replaced')
         for text in (self.read('hunt/summary.md'), self.read('hunt/index.html')):
             self.assertRegex(text, r'a node failed in its own snapshot.*struck at \d+ of')
-            self.assertRegex(text, 'a leader was replaced.*never: the cluster has one node')
+            self.assertRegex(text, 'a leader was replaced.*not seen: the cluster has one node')
 
 
 class Hunts(WithStore):
@@ -194,7 +194,7 @@ nemesis = "kill"
 time-limit = "1s"
 """)
         for shard in (1, 2):
-            self.expect(f'FAULTLINE_SHARD={shard}/2 faultline campaign hunt.toml --out {shard}', 1, r'✗ \w+ .*\(register, (usual settings|episodes|sampled)\)')
+            self.expect(f'FAULTLINE_SHARD={shard}/2 faultline campaign hunt.toml --out {shard} --verbose', 1, r'✗ .* \w{8} .*\(register, (usual settings|composed faults|random faults)\)')
         self.sh('faultline merge 1 2 1 --out merged', 1)
         runs = [run['run'] for run in self.results('merged')]
         self.assertEqual(runs, [run['run'] for shard in '12' for run in self.results(shard)])
@@ -208,7 +208,7 @@ time-limit = "1s"
         self.write('known.toml', f'[[known]]\ntarget = "store"\nclass = "{finding["class"]}"\nuntil = 2999-01-01\nwhy = "planted"\n')
         self.sh(f'faultline hunt {self.SHORT} --budget 1s --known known.toml --json', None)
         self.assertIn(self.code, (0, 2), self.said)
-        self.assertIn('known ', self.said)
+        self.assertIn('Known: ', self.said)
         self.write('known.toml', self.read('known.toml') + 'says = "another cause"\n')
         self.write('hunt.toml', self.read('hunt.toml') + self.read('known.toml'))
         self.sh('faultline campaign hunt.toml --out other', 1)

@@ -119,7 +119,7 @@ class ModelProgram(AsAUser):
     def test_slow_a_hunt_finds_forgotten_claims(self):
         self.job_queue()
         self.plant_bug()
-        self.expect(f'faultline hunt {JOBS} --nemesis kill --time-limit 3s --parallel 1 --budget 30s --out hunt', 1, 'no-legal-order')
+        self.expect(f'faultline hunt {JOBS} --nemesis kill --time-limit 3s --parallel 1 --budget 30s --out hunt', 1, 'No order of the operations explains the answers')
         self.sh('grep -q "but the model returns" hunt/findings/*/report.html')  # the terminal cuts a long sentence
 
     def test_a_system_of_one_object_gets_one_key_and_no_unrecorded_change(self):

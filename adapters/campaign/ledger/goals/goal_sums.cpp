@@ -70,7 +70,8 @@ std::vector<CampaignGoals> GoalSums::sums(bool is_whole) const {
     // A hunt samples among the groups, so no run need have had a goal for one of them.
     for (const std::string& group : matrix_.hunt ? own.named_groups : std::vector<std::string>()) {
       if (group != "none" && std::ranges::count(sum.goals, group, &TestGoal::name) == 0)
-        sum.goals.push_back({.area = TestGoal::Area::fault, .name = group, .reason = "the budget ended first"});
+        sum.goals.push_back(
+            {.area = TestGoal::Area::fault, .name = group, .reason = "the hunt ended before a run had tried it"});
     }
     for (TestGoal& goal : sum.goals) {
       const bool is_named = goal.area == TestGoal::Area::fault && std::ranges::count(own.named_groups, goal.name) > 0;

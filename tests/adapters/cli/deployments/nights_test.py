@@ -21,10 +21,10 @@ class Nights(AsAUser):
     def test_real_a_hunt_with_a_shard_missing_or_cut_short_is_not_clean(self):
         for shard in (1, 2):
             self.sh(f'faultline hunt --system store --nemesis kill --time-limit 3s --budget 6s --shard {shard}/2 --out {shard}')
-        self.expect('faultline merge 1 2', 0, 'Clean')
-        self.expect('faultline merge 1', 2, 'Cut short')
+        self.expect('faultline merge 1 2', 0, '✓ No finding in')
+        self.expect('faultline merge 1', 2, 'this result has only 1/2.* Cut short')
         self.write('2/hunt.json', json.dumps({**json.loads(self.read('2/hunt.json')), 'finished': False}))
-        self.expect('faultline merge 1 2', 2, 'Cut short')
+        self.expect('faultline merge 1 2', 2, 'did not use up its budget.* Cut short')
 
     def test_the_known_bugs_of_etcd_need_an_etcd(self):
         self.write('night.toml', 'known = ["etcd"]\nhunt.target = "raft"')

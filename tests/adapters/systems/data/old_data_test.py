@@ -49,7 +49,7 @@ class OldData(AsAUser):
         self.expect(CORRUPT + ' --set manner=stops', 0, 'excused.*corrupted')
 
     def test_slow_a_hunt_without_leaders_speaks_of_none_and_corrupts_nothing_unasked(self):
-        self.sh('faultline hunt --system sets.toml --episodes 6 --nemesis pause,partition --out hunt', None)
+        self.sh('faultline hunt --system sets.toml --episodes 6 --nemesis pause,partition --out hunt --verbose', None)
         self.assertIn(self.code, (0, 2), self.said)
         self.assertRegex(self.said, r'write is lost +(\d+) of \1 keys')
         self.assertNotIn('not seen to converge', self.read('hunt/results.jsonl'))

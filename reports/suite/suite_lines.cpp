@@ -1,0 +1,141 @@
+#include "suite_lines.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "history/base/phrases.hpp"
+#include "history/raft/raft_rules.hpp"
+#include "story.hpp"
+#include "words.hpp"
+
+namespace faultline::reports {
+namespace {
+
+struct TopicCounts {
+  std::string_view topic;
+  std::size_t applying = 0, passed = 0, failed = 0;
+
+  [[nodiscard]] MarkedLine line() const {
+    if (passed == applying) return {"✓", fmt::format("{} {}", topic, passed)};
+    return {failed > 0 ? "✗" : "–", fmt::format("{} {} of {}", topic, passed, applying)};
+  }
+};
+
+MarkedLine untested_line(SuiteState state, const std::string& reason, const std::vector<std::string>& tests) {
+  constexpr std::size_t most_names = 3;
+  const bool is_one = tests.size() == 1;
+  const std::string subject = tests.size() <= most_names ? join(tests, ", ") : counted(tests.size(), "test");
+  std::string text = fmt::format("not tested: {} ({})", subject, reason);
+  if (state == SuiteState::blocked)
+    text = fmt::format("{} {} for the fix of {}", subject, is_one ? "waits" : "wait", reason);
+  if (state == SuiteState::inapplicable)
+    text = fmt::format("{} {} not apply: {}", subject, is_one ? "does" : "do", reason);
+  return {words_of(state).glyph, std::move(text), tests.size()};
+}
+
+std::string blocker_name(const SuiteReport& report, const SuiteVariant& variant) {
+  const auto blocker = std::ranges::find(report.problems, variant.blocked_by, &SuiteProblem::id);
+  if (blocker == report.problems.end()) return outside(variant.blocked_by);
+  return fmt::format("finding {}", blocker - report.problems.begin() + 1);
+}
+
+// Empty if it has passed in full, or has failed.
+std::string variant_state_text(const SuiteReport& report, const SuiteTest& test, const SuiteVariant& variant) {
+  if (variant.state <= SuiteState::known) return {};
+  if (!variant.blocked_by.empty()) return "not tested: it waits for the fix of " + blocker_name(report, variant);
+  if (variant.state == SuiteState::inapplicable) return "does not apply: " + spoken(variant.detail);
+  if (variant.state != SuiteState::passed) return "not tested: " + spoken(variant.why_untested());
+  if (variant.is_minor && test.state() > SuiteState::passed) return "passed, but covers only a corner of the rule";
+  return variant.detail.empty() ? "" : "passed, but was " + spoken(variant.detail);
+}
+
+std::string rule_line(std::string_view rule, std::string_view source, std::string_view advice) {
+  return fmt::format("The rule: {} ({}). {}", rule, source, advice);
+}
+
+}  // namespace
+
+std::vector<MarkedLine> topic_lines(const SuiteReport& report) {
+  std::vector<TopicCounts> topics;
+  for (const SuiteTest& test : report.tests) {
+    if (test.state() == SuiteState::inapplicable) continue;
+    if (topics.empty() || topics.back().topic != test.topic) topics.push_back({test.topic});
+    ++topics.back().applying;
+    topics.back().passed += test.state() == SuiteState::passed ? 1 : 0;
+    topics.back().failed += test.state() == SuiteState::failed ? 1 : 0;
+  }
+  std::vector<MarkedLine> lines;
+  lines.reserve(topics.size());
+  for (const TopicCounts& topic : topics) lines.push_back(topic.line());
+  return lines;
+}
+
+std::vector<MarkedLine> untested_lines(const SuiteReport& report) {
+  std::map<std::pair<SuiteState, std::string>, std::vector<std::string>> by_reason;
+  for (const SuiteTest& test : report.tests) {
+    if (test.state() <= SuiteState::known || test.state() == SuiteState::passed) continue;
+    const SuiteVariant& variant = test.leading_variant();
+    const std::string reason =
+        test.state() == SuiteState::blocked ? blocker_name(report, variant) : spoken(variant.why_untested());
+    by_reason[{test.state(), reason}].emplace_back(test.name);
+  }
+  std::vector<MarkedLine> lines;
+  lines.reserve(by_reason.size());
+  for (const auto& [reason, tests] : by_reason) lines.push_back(untested_line(reason.first, reason.second, tests));
+  return lines;
+}
+
+std::vector<std::string> unplayed_lines(const SuiteReport& report, const SuiteTest& test) {
+  std::map<std::string, std::vector<std::string>> by_state;
+  for (const SuiteVariant& variant : test.variants)
+    by_state[variant_state_text(report, test, variant)].push_back(variant.name);
+  by_state.erase("");
+  std::vector<std::string> lines;
+  lines.reserve(by_state.size());
+  for (const auto& [state, names] : by_state)
+    lines.push_back(fmt::format("{}:{} {}", test.name, join(names, ", "), state));
+  return lines;
+}
+
+MarkedLine test_line(const SuiteReport& report, const SuiteTest& test) {
+  const SuiteProblem* problem = report.problem_of(test);
+  if (problem == nullptr) return {words_of(test.state()).glyph, fmt::format("{} ({})", test.title, test.name)};
+  if (problem->is_known) return {"–", "Known: " + title_and_test(report, *problem)};
+  return {"✗", title_and_test(report, *problem)};
+}
+
+std::vector<std::string> explanation_lines(const SuiteReport& report, const SuiteProblem& problem) {
+  std::vector<std::string> lines{spoken(problem.sentence)};
+  const RaftRuleInfo* rule = problem.violation ? find_raft_rule(problem.violation->rule) : nullptr;
+  if (rule != nullptr) {
+    if (!problem.consequences.empty()) lines.push_back("What followed: " + spoken(problem.consequences.front()));
+    lines.push_back(rule_line(rule->title, rule->source, where_to_look(*problem.violation)));
+    if (problem.violation->is_guess) lines.emplace_back(guessed_fields_caveat);
+  } else if (const SuiteTest* test = report.test_of(problem)) {
+    lines.push_back(rule_line(test->title, test->source, test->advice));
+  }
+  lines.insert(lines.end(), {problem.why_unexplained, problem.why_new});
+  std::erase(lines, "");
+  return lines;
+}
+
+std::vector<std::string> detail_lines(const SuiteReport& report, const SuiteProblem& problem) {
+  std::vector<std::string> lines{problem.recurrence()};
+  if (const CampaignFinding* finding = report.finding_of(problem); finding != nullptr && !finding->cause.empty())
+    lines.push_back("cause: " + spoken(finding->cause));
+  lines.push_back(harmless(fmt::format("run: {}/{}", report.directory, problem.directory)));
+  std::erase(lines, "");
+  return lines;
+}
+
+std::string title_and_test(const SuiteReport& report, const SuiteProblem& problem) {
+  const bool was_playing = problem.played.starts_with(problem.id + ":");
+  const std::string own_test = report.test_of(problem) == nullptr ? "" : problem.id + ", ";
+  const std::string test = was_playing ? problem.played : own_test + "seen during " + problem.played;
+  return fmt::format("{} ({})", report.title_of(problem), outside(test));
+}
+
+}  // namespace faultline::reports

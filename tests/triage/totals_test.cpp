@@ -1,0 +1,105 @@
+// The totals and titles of a hunt or campaign agree with the records of its runs.
+#include <gtest/gtest.h>
+
+#include <faultline/rng.hpp>
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+
+#include "adapters/campaign/hunt/hunt_state.hpp"
+#include "adapters/campaign/ledger/triage.hpp"
+#include "adapters/cli/reference/finding_classes.hpp"
+#include "reports/campaign/campaign_words.hpp"
+#include "reports/finding_title.hpp"
+#include "reports/words.hpp"
+
+namespace faultline::campaign {
+namespace {
+
+using reports::finding_title;
+
+Record random_record(Rng& rng) {
+  const auto outcome = static_cast<Outcome>(rng.below(4));
+  Record record{.run = "run-" + std::to_string(rng.next()), .outcome = outcome};
+  if (outcome == Outcome::invalid) record.findings = {{.detector = "stale-read", .cause = "follower"}};
+  if (outcome == Outcome::broken) return record;
+  record.ok = rng.below(1000);
+  record.operations = record.ok + rng.below(100);
+  record.leader_changes = 1 + rng.below(9);
+  record.goals = {{.name = "model", .attempts = 1, .count = 1}};
+  const std::uint64_t effective = rng.below(20);
+  const Duration slowest = std::chrono::milliseconds(1 + rng.below(5000));
+  record.properties = {{.id = "faults", .claim = "F", .count = effective, .attempts = effective + 1},
+                       {.id = "failover", .claim = "M", .count = 1, .attempts = 1, .slowest = slowest}};
+  return record;
+}
+
+TEST(Totals, AreTheSumsOfWhatTheStoredRunsSay) {
+  for (std::uint64_t seed = 0; seed < 20; ++seed) {
+    Rng rng(seed);
+    Matrix matrix =
+        read_matrix("m.toml", "name = 'm'\n[matrix]\ntarget = 'etcd'\nnemesis = 'kill'\nseeds = '1..40'").value();
+    Triage triage(matrix, {}, "2026-06-01", "night");
+    std::uint64_t ok = 0, operations = 0, effective = 0, faults = 0, failed = 0, finished = 0;
+    Duration slowest{};
+    for (const RunSpec& run : matrix.runs) {
+      Record record = random_record(rng);
+      record.index = run.index;
+      triage.add(record_from(to_line(record, true)).value());
+      if (record.outcome == Outcome::broken) continue;
+      ++finished;
+      failed += record.findings.size();
+      ok += record.ok;
+      operations += record.operations;
+      effective += record.properties[0].count;
+      faults += record.properties[0].attempts;
+      slowest = std::max(slowest, record.properties[1].slowest);
+    }
+    const CampaignReport report = triage.report();
+    const std::string totals = reports::grouped(ok) + " of " + reports::grouped(operations) +
+                               " operations succeeded; " + std::to_string(effective) + " of " + std::to_string(faults) +
+                               " faults took effect.";
+    EXPECT_TRUE(campaign_sentence(report).ends_with(totals)) << campaign_sentence(report) << "\n" << totals;
+    EXPECT_EQ(report.properties.at(1).slowest, slowest);
+    EXPECT_EQ(report.findings.at(0).failed, failed);
+    EXPECT_EQ(report.findings.at(0).runs, finished) << "a run that broke could not have shown it";
+  }
+}
+
+TEST(Totals, AHuntHasOneCountOfLeaderChangesAndCallsTheOtherSituationsLowerBounds) {
+  HuntState state;
+  state.episodes.lacks = {{"new-leader", ""}, {"replaced-entries", ""}};
+  state.episodes.situations = {{"new-leader", 4}, {"replaced-entries", 2}};
+  CampaignReport report;
+  report.coverage.leader_changes = 36;
+  state.amend(report, "hunt");
+  const std::vector<HuntSituation> situations = report.hunt.value_or(HuntSummary()).situations;
+  EXPECT_EQ(reports::frequency_text(situations.at(0)), "36 times");
+  EXPECT_EQ(reports::frequency_text(situations.at(1)), "at least 2 times");
+}
+
+TEST(FindingTitles, EachDocumentedClassHasOneInPlainWords) {
+  for (const auto& [part, name, meaning] : cli::finding_classes) {
+    const std::string title = finding_title(std::string_view(name) == "H:CLASS" ? "H:stale-read" : name, "");
+    EXPECT_FALSE(title.starts_with("The history has an anomaly")) << name;
+    EXPECT_TRUE(title.front() >= 'A' && title.front() <= 'Z' && title.find(' ') != std::string::npos) << title;
+  }
+}
+
+TEST(FindingTitles, TheCauseNarrowsTheClassDown) {
+  EXPECT_EQ(finding_title("broken-rule", "broken-rule: one-vote, across a restart"),
+            "A node voted twice in one term, across a restart");
+  EXPECT_EQ(finding_title("inversion", "follower"), "A follower served a stale read");
+  EXPECT_EQ(finding_title("diverged", "stalled: a follower never caught up"), "A node never caught up");
+  EXPECT_EQ(finding_title("diverged", "diverged: different digests"), "The replicas differ");
+  EXPECT_EQ(reports::distinct_title("crashed", "panic: \x1b no entry"), "A node crashed (panic: \\x1b no entry)");
+}
+
+TEST(FindingTitles, AFindingThatWasStoredWithoutACauseIsNamedByItsSignature) {
+  const CampaignFinding old{.anomaly = "invariant", .shape = "two leaders in a term", .is_of_nodes = true};
+  EXPECT_EQ(finding_title(old), "Two nodes led the same term");
+}
+
+}  // namespace
+}  // namespace faultline::campaign
