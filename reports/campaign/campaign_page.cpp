@@ -8,6 +8,7 @@
 #include "campaign_parts.hpp"
 #include "campaign_words.hpp"
 #include "changes.hpp"
+#include "html/html_checks.hpp"
 #include "html/html_parts.hpp"
 #include "html/style_sheet.hpp"
 #include "properties/property_list.hpp"
@@ -384,7 +385,7 @@ std::string render_campaign_html(const CampaignReport& report) {
   html.open("p", {{"class", "sentence"}}).text(campaign_sentence(report)).close("p").line_break();
   write_changes(html, changes_of(report));
   if (report.hunt) write_findings_overview(html, report);
-  write_properties(html, campaign_properties(report));
+  write_checks(html, campaign_properties(report));
   write_facts(html, report);
   write_campaign_findings(html, report, FindingGroup::unmatched);
   write_campaign_findings(html, report, FindingGroup::matched);

@@ -10,13 +10,12 @@
 #include <string>
 
 #include "facts.hpp"
-#include "history/base/sha256.hpp"
 #include "html_broken_rule.hpp"
+#include "html_checks.hpp"
 #include "html_parts.hpp"
 #include "html_writer.hpp"
 #include "isolation.hpp"
 #include "page_data/page_data.hpp"
-#include "palette.hpp"
 #include "pictures/member_lanes_svg.hpp"
 #include "properties/property_list.hpp"
 #include "run/goal_list.hpp"
@@ -58,7 +57,7 @@ void write_body(HtmlWriter& html, const ReportInput& input) {
   // The evidence of a finding must fit the first screen.
   const bool is_deployment = !member_notes(*input.history).empty();
   const bool opens_with_list = t != Tone::bad || is_deployment;
-  if (opens_with_list) write_properties(html, run_properties(input));
+  if (opens_with_list) write_checks(html, run_properties(input));
   if (is_deployment) write_member_lanes(html, *input.history);
   if (!invalid && !is_deployment) write_account(html, input);
   write_facts(html, input);
@@ -71,7 +70,7 @@ void write_body(HtmlWriter& html, const ReportInput& input) {
   }
   if (invalid && !is_deployment) write_account(html, input);
   write_node_evidence(html, input);
-  if (!opens_with_list) write_properties(html, run_properties(input));
+  if (!opens_with_list) write_checks(html, run_properties(input));
   write_reproduce(html, input);
   write_node_findings(html, input);
   if (input.account.steps.size() < 2) write_story(html, input);
@@ -96,25 +95,6 @@ void write_body(HtmlWriter& html, const ReportInput& input) {
 }
 
 }  // namespace
-
-void reports::write_head(HtmlWriter& html, const Head& head) {
-  const std::string policy = fmt::format(
-      "default-src 'none'; script-src 'sha256-{}'; style-src 'sha256-{}'; img-src data:; base-uri 'none'; "
-      "form-action 'none'; require-trusted-types-for 'script'; trusted-types 'none'",
-      base64(sha256(head.script)), base64(sha256(head.css)));
-  const std::string icon =
-      "data:image/svg+xml,%3Csvg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 16 16'%3E%3Ccircle cx='8' cy='8' "
-      "r='7' fill='%23" +
-      light_colour(head.tone) + "'/%3E%3C/svg%3E";
-  html.open("head").empty("meta", {{"charset", "utf-8"}}).line_break();
-  html.empty("meta", {{"http-equiv", "Content-Security-Policy"}, {"content", policy}}).line_break();
-  html.element("title", {}, head.title).line_break();
-  html.empty("meta", {{"name", "viewport"}, {"content", "width=device-width, initial-scale=1"}});
-  html.empty("meta", {{"name", "color-scheme"}, {"content", "light dark"}});
-  html.empty("meta", {{"name", "referrer"}, {"content", "no-referrer"}}).line_break();
-  html.empty("link", {{"rel", "icon"}, {"href", icon}}).line_break();
-  html.style(head.css).close("head").line_break();
-}
 
 void write_html(const ReportInput& input, const ReportSink& sink) {
   HtmlWriter html;

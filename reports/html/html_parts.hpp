@@ -6,15 +6,10 @@
 
 #include <faultline/report.hpp>
 
+#include "frame.hpp"
 #include "html_writer.hpp"
 
 namespace faultline::reports {
-
-// The policy of a page allows this style and this script, and nothing else. The tab shows the tone's colour.
-struct Head {
-  std::string_view title, tone, css, script;
-};
-void write_head(HtmlWriter& html, const Head& head);
 
 // The contradiction with the values it is about set as code; the words stay as they are.
 void write_sentence(HtmlWriter& html, const ReportInput& input);

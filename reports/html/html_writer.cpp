@@ -60,7 +60,7 @@ void HtmlWriter::tag(std::string_view name, Attributes attributes, std::string_v
   for (const Attribute& attribute : attributes) {
     if (attribute.name == "class") kind = attribute.value;
     FL_ASSERT(attribute.name != "style" && !attribute.name.starts_with("on"));
-    if (attribute.value.empty() && attribute.name == "class") continue;
+    if (attribute.value.empty() && (attribute.name == "class" || attribute.name == "id")) continue;
     out_ += ' ';
     out_ += attribute.name;
     out_ += "=\"";
@@ -131,6 +131,11 @@ HtmlWriter& HtmlWriter::doctype() {
 
 HtmlWriter& HtmlWriter::line_break() {
   out_ += '\n';
+  return *this;
+}
+
+HtmlWriter& HtmlWriter::append(HtmlWriter part) {
+  out_ += part.take();
   return *this;
 }
 

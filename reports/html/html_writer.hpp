@@ -42,6 +42,9 @@ class HtmlWriter {
   HtmlWriter& script(std::string_view javascript);
   HtmlWriter& doctype();
   HtmlWriter& line_break();
+  // REQUIRES: everything opened in `part` is closed.
+  HtmlWriter& append(HtmlWriter part);
+  [[nodiscard]] bool is_blank() const { return out_.empty(); }
   // What was written so far, for a page that goes out in pieces. Elements may still be open.
   std::string take_piece();
 

@@ -8,10 +8,12 @@ namespace faultline::reports {
 
 namespace {
 
-constexpr std::array<Colour, 31> colours{{
+constexpr std::array<Colour, 33> colours{{
     {"page", 0xffffff, 0x14171c},
+    {"ground", 0xf6f7f9, 0x0c0e11},  // behind the cards
     {"panel", 0xf6f7f9, 0x1c2026},
     {"line", 0xd9dde3, 0x343a43},
+    {"faint", 0xe9ecef, 0x272c33},  // between the rows of a table
     {"cut", 0xb9c0c9, 0x525a66},
     {"text", 0x1b1f24, 0xe9ebee},
     {"soft", 0x57606b, 0xa3abb6},
@@ -61,7 +63,8 @@ std::string palette_css() {
   return ":root{color-scheme:light dark;" + declarations(false) + "}\n@media (prefers-color-scheme:dark){:root{" +
          declarations(true) + "}}\n@media print{:root{color-scheme:light;" + declarations(false) +
          "}}\n@media "
-         "(forced-colors:active){:root{--page:Canvas;--panel:Canvas;--line:CanvasText;--cut:CanvasText;--text:"
+         "(forced-colors:active){:root{--page:Canvas;--ground:Canvas;--faint:GrayText;"
+         "--panel:Canvas;--line:CanvasText;--cut:CanvasText;--text:"
          "CanvasText;--soft:"
          "CanvasText;"
          "--bad:Mark;--bad-fill:Canvas;--good:CanvasText;--unknown:CanvasText;--broken:CanvasText;--ok:CanvasText;--ok-"

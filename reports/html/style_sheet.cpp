@@ -61,14 +61,15 @@ td,tbody th{overflow-wrap:anywhere}
 .candidates tr.stuck td:first-child{box-shadow:inset 3px 0 var(--bad);padding-left:8px}
 .candidates tr.stuck .op-text{color:var(--bad);font-weight:650}
 .candidates tr.stuck .why{color:var(--text)}
-.commands{list-style:none;background:var(--panel);border:1px solid var(--line);border-radius:6px;padding:7px 12px}
-.commands li{display:flex;flex-wrap:wrap;gap:0 18px;align-items:baseline;padding:1px 0}
+.commands{list-style:none;background:var(--code);border-radius:6px;margin:10px 0 0;padding:5px 10px}
+.commands li{display:flex;flex-wrap:wrap;gap:0 14px;align-items:baseline;padding:1px 0}
 .cmd{user-select:all;-webkit-user-select:all;overflow-wrap:anywhere}
-.commands .note{color:var(--soft);font-size:12.5px}
+.commands .note,.directory{color:var(--soft);font-size:12.5px}
+.directory{margin-top:3px}
 .legend{display:flex;flex-wrap:wrap;gap:1px 16px;color:var(--soft);font-size:12px;list-style:none;padding:0;margin:4px 0 0}
 .legend b{color:var(--text);font-weight:650}
 details{margin-top:8px}
-summary{cursor:pointer;color:var(--soft);font-size:13px}
+summary{cursor:pointer;color:var(--soft);font-size:13px;min-height:24px;overflow-wrap:anywhere}
 details pre{background:var(--panel);border:1px solid var(--line);border-radius:6px;padding:9px 12px;margin:6px 0 0;overflow-x:auto;font-size:12px;line-height:1.5}
 .primer{max-width:72em;color:var(--text)}
 .primer p{margin:6px 0}
@@ -82,11 +83,7 @@ details pre{background:var(--panel);border:1px solid var(--line);border-radius:6
 .word{white-space:nowrap}.word.valid{color:var(--good)}.word.invalid{color:var(--bad);font-weight:650}.word.undecided{color:var(--unknown)}
 .remarks{color:var(--soft);padding-left:1.2em;margin:0}
 .excerpt{margin:10px 0}.excerpt pre{background:var(--panel);border:1px solid var(--line);border-radius:6px;padding:9px 12px;margin:4px 0 0;font-size:12px;line-height:1.35;white-space:pre-wrap;overflow-wrap:anywhere}.excerpt strong{color:var(--bad)}
-.properties{list-style:none;margin:14px 0;padding:0}
-.properties li{display:grid;grid-template-columns:22px minmax(0,24em) minmax(0,1fr);padding:3px 0;border-bottom:1px solid var(--line)}
-.properties b{color:var(--tone)}.untested{--tone:var(--soft)}
-.properties li>div{color:var(--soft);overflow-wrap:break-word}
-@media (max-width:700px){.properties li{grid-template-columns:22px minmax(0,1fr)}.properties li>div{grid-column:2}}
+.untested{--tone:var(--soft)}
 .caveat{border-left:3px solid var(--unknown);padding-left:10px;margin-bottom:10px}
 .story{padding-left:2em}.story li{margin:3px 0}
 .verdict>*,h2,h3,li{overflow-wrap:anywhere}
@@ -94,6 +91,62 @@ details pre{background:var(--panel);border:1px solid var(--line);border-radius:6
 .figures td+td{overflow-wrap:normal}
 .on-paper{display:none}
 footer{margin-top:24px;color:var(--soft);font-size:12px}
+)css";
+
+// Pages are as wide as --edge lets them be. The script sets "tabbed" on the root, and "shown" on one tab.
+constexpr const char* frame_rules = R"css(
+.framed{--edge:max(40px,50% - 720px);--gap:14px;background:var(--ground)}
+.top{background:var(--page);border-bottom:1px solid var(--line);padding:14px var(--edge) 0}
+.subject{color:var(--soft);font-size:13px;overflow-wrap:anywhere}
+.top h1{color:var(--tone);margin-top:4px;overflow-wrap:anywhere}
+.top .sentence{font-size:18px;margin:8px 0 0;padding-bottom:12px}
+.tabs{display:flex;flex-wrap:wrap;gap:0 26px;margin-top:-6px}
+.tabs a{color:var(--soft);text-decoration:none;padding:6px 0 7px;border-bottom:2px solid transparent}
+.tabs a:hover{color:var(--text)}
+.tabs a[aria-current]{color:var(--text);font-weight:700;border-color:var(--text)}
+.framed>main{padding:4px var(--edge) 0}
+.framed>footer{margin:0;padding:18px var(--edge) 24px}
+.tab{margin:0}
+.tab-title{font-size:18px;color:var(--text);margin:28px 0 0}
+.tab:first-child>.tab-title{display:none}
+@media screen{.tabbed .tab:not(.shown),.tabbed .tab-title{display:none}}
+.card{background:var(--page);border:1px solid var(--line);border-radius:8px;margin-top:var(--gap);padding:14px 18px;
+min-width:0}
+.card>:first-child,.card>:first-child>section:first-child{margin-top:0}
+.card>h2{font-size:15px;font-weight:700;color:var(--text)}
+.card>h2.finding-title{font-size:18px;line-height:1.3;color:var(--tone)}
+.card :is(th,td){border-color:var(--faint)}
+.card tbody:last-child>tr:last-child>*{border-bottom:0}
+.lead{font-size:15px;margin:4px 0;overflow-wrap:anywhere}
+.advice{color:var(--soft);font-size:13px;margin:4px 0;overflow-wrap:anywhere}
+.columns{display:grid;grid-template-columns:repeat(2,minmax(0,1fr));gap:0 var(--gap);align-items:start}
+.columns.uneven{grid-template-columns:minmax(0,2fr) minmax(0,1fr)}
+.folds{display:flex;flex-wrap:wrap;gap:0 18px}
+.folds>details{min-width:0}
+.folds>details[open]{flex-basis:100%}
+.checks{container-type:inline-size}
+.checks ul{list-style:none;margin:0;padding:0}
+.checks li{display:grid;grid-template-columns:26px minmax(0,6fr) minmax(0,5fr);align-items:baseline;padding:4px 0}
+.checks li+li{border-top:1px solid var(--faint)}
+.checks b{color:var(--tone)}
+.checks li>span{padding-right:12px}
+.checks .bad>span{color:var(--bad);font-weight:650}
+.checks li>div{color:var(--soft);font-size:13px;overflow-wrap:break-word}
+@container (max-width:480px){.checks li{grid-template-columns:26px minmax(0,1fr)}.checks li>div{grid-column:2}}
+@media (max-width:1000px){.framed{--edge:20px}.columns,.columns.uneven{grid-template-columns:minmax(0,1fr)}}
+@media (max-width:560px){
+.framed{--edge:14px;--gap:10px}
+.framed>main{padding:0 6px}
+.top .sentence{font-size:16px}
+.tabs{gap:0 18px}
+.card{padding:12px 10px}
+}
+@media print{
+.framed{--edge:0px;--gap:6px;background:none;zoom:.85}
+.tabs{display:none}
+.tab-title{font-size:12pt;margin-top:10px}
+.card{padding:6px 10px}
+}
 )css";
 
 constexpr const char* picture_rules = R"css(
@@ -162,7 +215,7 @@ body{font-size:9pt;-webkit-print-color-adjust:exact;print-color-adjust:exact}
 svg.crowded{max-height:130mm}
 th,td{padding-top:1px;padding-bottom:1px}
 section{margin-top:8px}tr,figure{break-inside:avoid}h2{break-after:avoid}
-details,.on-screen,.long tr:nth-child(n+9){display:none}
+details:not([open],.checks *),.on-screen,.long tr:nth-child(n+9){display:none}
 .on-paper{display:block}
 .experience{grid-template-columns:1fr 1fr}
 .cmd{user-select:auto}
@@ -173,6 +226,8 @@ details,.on-screen,.long tr:nth-child(n+9){display:none}
 
 std::string page_style() { return "\n" + palette_css() + (page_rules + 1); }
 
-std::string style_sheet() { return page_style() + (picture_rules + 1) + std::string(shell_rules()); }
+std::string style_sheet() {
+  return page_style() + (frame_rules + 1) + (picture_rules + 1) + std::string(shell_rules());
+}
 
 }  // namespace faultline::reports

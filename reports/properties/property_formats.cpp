@@ -1,4 +1,4 @@
-// The list of properties on a terminal, in Markdown, in JUnit and on a page.
+// The list of properties on a terminal, in Markdown and in JUnit.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -12,16 +12,6 @@
 
 namespace faultline::reports {
 namespace {
-
-struct PropertyMark {
-  std::string_view glyph, tone;
-};
-
-PropertyMark mark_of(const Property& property) {
-  if (property.state() == Property::State::broken) return {"✗", "bad"};
-  if (property.state() == Property::State::held) return {"✓", "good"};
-  return property.makes_unknown() ? PropertyMark{"?", "unknown"} : PropertyMark{"–", "untested"};
-}
 
 // "92 of 93 times; slowest 900 ms"
 std::string property_evidence(const Property& property) {
@@ -50,6 +40,12 @@ std::vector<std::string> property_gaps(std::vector<TestGoal> gaps) {
 }
 
 }  // namespace
+
+PropertyMark mark_of(const Property& property) {
+  if (property.state() == Property::State::broken) return {"✗", "bad"};
+  if (property.state() == Property::State::held) return {"✓", "good"};
+  return property.makes_unknown() ? PropertyMark{"?", "unknown"} : PropertyMark{"–", "untested"};
+}
 
 std::vector<std::string> property_details(const Property& property) {
   std::vector<std::string> lines;
@@ -106,19 +102,6 @@ std::string properties_for_junit(const std::vector<Property>& properties) {
     elements += fmt::format("      <property name=\"{}\" value=\"{}\"/>\n", xml(outside(property.claim)), xml(value));
   }
   return elements;
-}
-
-void write_properties(HtmlWriter& html, const std::vector<Property>& properties) {
-  if (properties.empty()) return;
-  html.open("ul", {{"class", "properties"}, {"aria-label", "Properties"}}).line_break();
-  for (const Property& property : properties) {
-    const PropertyMark mark = mark_of(property);
-    html.open("li", {{"class", std::string(mark.tone)}}).element("b", {}, mark.glyph);
-    html.element("span", {}, outside(property.claim)).open("div");
-    for (const std::string& line : property_details(property)) html.value_element("div", {}, line);
-    html.close("div").close("li").line_break();
-  }
-  html.close("ul").line_break();
 }
 
 }  // namespace faultline::reports

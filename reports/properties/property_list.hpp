@@ -4,7 +4,6 @@
 #include <faultline/campaign_report.hpp>
 #include <faultline/report.hpp>
 
-#include "html/html_writer.hpp"
 #include "json_writer.hpp"
 
 namespace faultline::reports {
@@ -15,6 +14,10 @@ std::vector<Property> run_properties(const ReportInput& input);
 // The properties that make a result without findings unknown, of any input. It does not read the operations.
 std::vector<Property> undecided_properties(const ReportInput& input);
 
+struct PropertyMark {
+  std::string_view glyph, tone;
+};
+PropertyMark mark_of(const Property& property);
 // What stands beside its claim, line by line: the findings, the evidence, what was not tested, and what was excused.
 std::vector<std::string> property_details(const Property& property);
 
@@ -22,7 +25,6 @@ std::string properties_for_terminal(const std::vector<Property>& properties);
 std::string properties_for_markdown(const std::vector<Property>& properties);
 // One <property> element for each. A test case would make a property that is not offered look like a skipped test.
 std::string properties_for_junit(const std::vector<Property>& properties);
-void write_properties(HtmlWriter& html, const std::vector<Property>& properties);
 void write_properties(JsonWriter& json, const std::vector<Property>& properties);
 
 }  // namespace faultline::reports

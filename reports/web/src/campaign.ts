@@ -1,4 +1,6 @@
-// The script of a campaign's page.
+// The script of the pages of suites and campaigns.
 import {addCopyButtons} from './copy';
+import {startTabs} from './tabs';
 
+startTabs();
 addCopyButtons();
