@@ -14,6 +14,7 @@
 #include "ledger/run_options.hpp"
 #include "ledger/triage.hpp"
 #include "moved_pages.hpp"
+#include "reports/campaign/campaign_page.hpp"
 
 namespace faultline::campaign {
 
@@ -49,12 +50,15 @@ struct Times {
 
 // Each as far as it goes; the first problem.
 Result<void> write_pages(const fs::path& out, const Matrix& matrix, const CampaignReport& report,
-                         const std::vector<std::string>& lines) {
+                         const reports::CampaignExtras& extras, const std::vector<std::string>& lines) {
   const CampaignReport for_ci = with_relative_commands(report);
   const std::vector<std::pair<const char*, std::string>> files{
-      {"campaign.json", result_json(matrix, report, lines)}, {"junit.xml", render_campaign_junit(for_ci)},
-      {"summary.md", render_campaign_markdown(for_ci)},      {"annotations.txt", render_campaign_annotations(for_ci)},
-      {"badge.svg", render_campaign_badge(report)},          {"index.html", render_campaign_html(report)}};
+      {"campaign.json", result_json(matrix, report, lines)},
+      {"junit.xml", render_campaign_junit(for_ci)},
+      {"summary.md", render_campaign_markdown(for_ci)},
+      {"annotations.txt", render_campaign_annotations(for_ci)},
+      {"badge.svg", render_campaign_badge(report)},
+      {"index.html", reports::render_campaign_page(for_ci, extras)}};
   Result<void> first_problem;
   for (const auto& [name, bytes] : files) {
     auto written = write_file(out / name, bytes);
@@ -184,9 +188,12 @@ Result<CampaignReport> write_campaign_pages(const Matrix& matrix, const std::vec
   report.tool = tool_versions();
   if (pages.amend) pages.amend(report);
   const bool remembers = !pages.history.empty() && pages.shard.whole();
+  reports::CampaignExtras extras{.pictures = stored_pictures(report, pages.out, pages.renew_run),
+                                 .written_in = report.folder};
   if (remembers) {
     const auto earlier = campaigns_before(began, pages.history, matrix.name, pages.going_on ? nullptr : &console);
     compare(report, earlier);
+    extras.trends = finding_trends(report, earlier);
     if (!earlier.empty()) report.comparison = baseline_of(earlier).compare(pages.marks);
   }
   const auto note = [&](const Result<void>& written) {
@@ -194,7 +201,7 @@ Result<CampaignReport> write_campaign_pages(const Matrix& matrix, const std::vec
     if (!pages.going_on) console.error(written.error().to_string());
     report.unwritten.push_back(written.error().message);
   };
-  note(write_pages(pages.out, matrix, report, lines));
+  note(write_pages(pages.out, matrix, report, extras, lines));
   if (const std::string table = findings.markdown(); !table.empty()) note(write_file(pages.out / "findings.md", table));
   if (remembers && !pages.interrupted && !pages.going_on) note(write_to_history(pages, report, times));
   if (!pages.going_on) note(link_reports_to_index(pages.out));

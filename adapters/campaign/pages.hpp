@@ -13,6 +13,7 @@
 #include "ledger/earlier.hpp"
 #include "ledger/matrix.hpp"
 #include "ledger/shard.hpp"
+#include "stored_pictures.hpp"
 
 namespace faultline::campaign {
 
@@ -41,6 +42,7 @@ struct CampaignPages {
   std::vector<Record> proved;                       // failures that are not in the results yet, in order of the matrix
   std::function<void(CampaignReport&)> amend = {};  // with what only a hunt knows
   TestMarks marks = {};
+  RenewRun renew_run = {};
 };
 
 // One line of one part. Runs that several parts have done count once; bad input: they differ in what must be the same.

@@ -1,15 +1,19 @@
-// The findings on a campaign's page: their overview, their details, and the tables that accept them.
+// The findings on a campaign's page: a card for each, and the tables that accept them.
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <sstream>
+#include <cctype>
+#include <span>
 #include <utility>
 
 #include <faultline/formats.hpp>
 
 #include "campaign_parts.hpp"
-#include "campaign_words.hpp"
+#include "finding_title.hpp"
 #include "history/base/phrases.hpp"
+#include "html/frame.hpp"
+#include "html/html_overview.hpp"
+#include "steps/finding_pictures.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {
@@ -17,164 +21,165 @@ namespace {
 
 constexpr std::size_t most_drawn_findings = 200;
 
-// The paths were read from files, and must not lead out of the campaign.
-bool is_relative_link(const std::string& path) {
-  return !path.empty() && path.find_first_of(":\\") == std::string::npos && !path.starts_with('/');
+std::vector<const CampaignFinding*> other_findings(const CampaignReport& report) {
+  std::vector<const CampaignFinding*> others = findings_in_order(report);
+  std::erase(others, leading_finding(report));
+  return others;
 }
 
-std::string anchor_of(const CampaignFinding& f) { return fmt::format("{}-{}", state_word(f.state), f.id); }
-
-void write_run_link(HtmlWriter& html, const CampaignFinding& f, const std::string& run) {
-  const auto page = f.run_pages.find(run);
-  if (page != f.run_pages.end() && is_relative_link(page->second)) {
-    html.value_element("a", {{"href", page->second}}, outside(run));
-  } else {
-    html.value_element("code", {}, outside(run));
-  }
-}
-
-// A browser would break a line at the hyphen of "stale-read".
-void write_whole_words(HtmlWriter& html, const std::string& text) {
-  html.open("bdi");
-  std::string_view space;
-  for (const std::string& word : split(text, ' ')) {
-    html.text(std::exchange(space, " "));
-    if (word.find('-') == std::string::npos) {
-      html.text(word);
+void write_runs_of_finding(HtmlWriter& html, const CampaignFinding& finding) {
+  if (finding.run_ids.size() < 2) return;
+  html.open("p");
+  for (const std::string& run : finding.run_ids) {
+    const auto page = finding.run_pages.find(run);
+    if (page != finding.run_pages.end() && is_relative_link(page->second)) {
+      html.value_element("a", {{"href", page->second}}, outside(run));
     } else {
-      html.element("span", {{"class", "whole"}}, word);
+      html.value_element("code", {}, outside(run));
     }
+    html.text(" ");
   }
-  html.close("bdi");
+  html.close("p");
 }
 
-// A narrow page has no heads of columns, and shows the label instead.
-void write_overview_cell(HtmlWriter& html, const char* label, const std::string& text) {
-  html.open("td", {{"data-label", label}});
-  write_whole_words(html, text);
-  html.close("td");
+void write_finding_facts(HtmlWriter& html, const CampaignReport& report, const CampaignFinding& finding) {
+  const auto add = [&html](std::string_view label, const std::string& value) {
+    if (!value.empty()) write_fact(html, label, spoken(value));
+  };
+  std::vector<std::string> mixes;
+  mixes.reserve(finding.mixes.size());
+  for (const std::string& mix : finding.mixes) mixes.push_back(mix_text(report, mix));
+  html.open("dl", {{"class", "config"}});
+  add("id", finding.id);
+  add("cause", cause_text(finding.cause, finding.anomaly));
+  add("target", finding.target);
+  add("workload", finding.workload);
+  add(report.hunt ? "found with" : "under", join(mixes, "; "));
+  add(finding.is_of_nodes ? "signature" : "smallest scenario", finding.shape);
+  add("shrunk", finding.shrunk);
+  add("tests", with_commas(finding.tests));
+  add("first seen", finding.since);
+  html.close("dl");
 }
 
-void write_overview_row(HtmlWriter& html, const CampaignFinding& f) {
-  html.open("tr").open("th", {{"scope", "row"}}).open("a", {{"href", "#" + anchor_of(f)}});
-  write_whole_words(html, cause_text(f.cause, f.anomaly));
-  html.close("a");
-  if (const MatchedIssue issue = matched_issue(f); issue.name.empty()) {
-    html.element("div", {{"class", "state " + std::string(state_word(f.state))}}, state_text(f)).close("th");
-    write_overview_cell(html, "what happened", outside(f.sentence, 400));
-    write_overview_cell(html, "faults", f.schedule.empty() ? "see its report" : spoken(f.schedule));
-  } else {
-    if (f.state != FindingState::fresh) html.element("div", {{"class", "state"}}, state_text(f));
-    html.close("th");
-    write_overview_cell(html, "matches", outside(issue.name));
-    write_overview_cell(html, "release", outside(issue.fix));
-  }
-  std::string rate = rate_text(f);
-  if (!f.common_settings.empty()) rate += "; always with " + with_commas(f.common_settings);
-  write_overview_cell(html, "seen", rate);
-  html.close("tr").line_break();
+// What stands between the sentence and the picture.
+std::string circumstances_of(const CampaignFinding& finding) {
+  std::vector<std::string> sentences;
+  std::string seen = fmt::format("{}; {}", status_text(finding), rate_text(finding));
+  if (!finding.common_settings.empty()) seen += "; always with " + with_commas(finding.common_settings);
+  seen.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(seen.front())));
+  sentences.push_back(seen + ".");
+  if (!finding.why.empty()) sentences.push_back("The reason given: " + without_full_stop(spoken(finding.why)) + ".");
+  if (finding.is_regression)
+    sentences.emplace_back(
+        "This cause is known, but is not expected in these tests, which kept failing when repeated.");
+  for (const std::string& cause : finding.only_with)
+    sentences.push_back("Seen only together with this failure of a node: " + outside(cause) + ".");
+  if (!finding.first_failing.empty())
+    sentences.push_back("First failing version: " + outside(finding.first_failing) + ".");
+  if (!finding.schedule.empty()) sentences.push_back("Faults: " + spoken(finding.schedule) + ".");
+  return join(sentences, " ");
 }
 
-void write_overview_table(HtmlWriter& html, const CampaignReport& report, bool of_known_issues) {
-  const auto belongs = [&](const CampaignFinding& f) { return matched_issue(f).name.empty() != of_known_issues; };
-  if (std::ranges::none_of(report.findings, belongs)) return;
-  open_table(html, "overview");
-  if (of_known_issues) {
-    html.element("caption", {}, "Known issues of this release");
-    heads(html, {"finding", "matches", "release", "seen"});
-  } else {
-    heads(html, {"finding", "what happened", "faults", "seen"});
-  }
-  html.open("tbody");
-  std::size_t shown = 0;
-  for (const CampaignFinding& f : report.findings) {
-    if (belongs(f) && shown++ < most_drawn_findings) write_overview_row(html, f);
-  }
-  close_table(html);
-}
-
-std::string_view heading_of(FindingGroup group) {
-  if (group == FindingGroup::matched) return "Failures that match a known issue";
-  return group == FindingGroup::accepted ? "Known failures" : "Failures";
-}
-
-void write_finding(HtmlWriter& html, const CampaignReport& report, const CampaignFinding& f) {
-  html.open("div", {{"class", "finding"}, {"id", anchor_of(f)}}).open("h3");
-  html.element("span", {{"class", "state " + std::string(state_word(f.state))}}, state_text(f)).text(" · ");
-  html.value(cause_text(f.cause, f.anomaly))
-      .text(" · ")
-      .value(outside(f.target))
-      .text(" × ")
-      .value(outside(f.workload))
-      .close("h3");
-  html.open("p").value(spoken(f.sentence)).close("p");
-  if (f.is_regression)
-    html.element("p", {}, "This cause is known, but is not expected in these tests, which kept failing when repeated.");
-  for (const std::string& cause : f.only_with)
-    html.open("p").text("Seen only together with this failure of a node: ").value(outside(cause)).close("p");
-  if (!f.schedule.empty()) html.open("p").text("Faults: ").value(spoken(f.schedule)).close("p");
-  std::string mixes;
-  for (const std::string& mix : f.mixes) mixes += (mixes.empty() ? "" : "; ") + mix_text(report, mix);
-  html.open("p", {{"class", "soft"}})
-      .text(rate_text(f))
-      .text(report.hunt ? " · found with " : " · under ")
-      .value(spoken(mixes))
-      .text(f.is_of_nodes ? " · signature: " : " · smallest scenario: ");
-  html.value(spoken(f.shape + (f.shrunk.empty() ? "" : " (" + f.shrunk + ")"))).text(" · id ").value(f.id).close("p");
-  if (!f.since.empty() && f.state != FindingState::again)
-    html.open("p", {{"class", "soft"}}).text("First seen ").value(outside(f.since)).close("p");
-  if (!f.why.empty()) {
-    html.open("p", {{"class", "soft"}})
-        .text(f.state == FindingState::overdue ? "Was accepted until " : "Accepted until ");
-    html.value(f.until).text(": ").value(spoken(f.why)).close("p");
-  }
-  if (!f.first_failing.empty())
-    html.open("p").text("First failing version: ").value(outside(f.first_failing)).close("p");
-  html.open("ol", {{"class", "commands"}})
-      .open("li")
-      .open("code", {{"class", "cmd"}})
-      .value(spoken(f.repro))
-      .close("code");
-  if (is_relative_link(f.page)) html.element("a", {{"href", f.page}}, "its report");
-  html.close("li").close("ol");
-  if (!f.story.empty()) {
-    std::vector<std::string> sentences;
-    std::istringstream lines(f.story);
-    for (std::string line; std::getline(lines, line);) sentences.push_back(line);
-    html.open("details").element("summary", {}, "What happened");
-    write_sentences(html, sentences, 1);
-    html.close("details");
-  }
-  if (f.run_ids.size() > 1) {
-    html.open("details").element("summary", {}, fmt::format("{} of its runs", f.run_ids.size())).open("p");
-    for (const std::string& id : f.run_ids) {
-      write_run_link(html, f, id);
-      html.text(" ");
-    }
-    html.close("p").close("details");
-  }
-  html.close("div").line_break();
+// Without the run's own picture, the steps that the campaign has recorded are listed.
+void draw_steps_of_finding(HtmlWriter& html, const CampaignFinding& finding, const CampaignExtras& extras) {
+  const auto stored = extras.pictures.find(finding.id);
+  draw_step_picture(html,
+                    stored != extras.pictures.end() ? stored->second : picture_of_story(split(finding.story, '\n')));
 }
 
 }  // namespace
 
-void write_findings_overview(HtmlWriter& html, const CampaignReport& report) {
-  write_overview_table(html, report, false);
-  write_overview_table(html, report, true);
+std::vector<const CampaignFinding*> findings_in_order(const CampaignReport& report) {
+  std::vector<const CampaignFinding*> ordered;
+  ordered.reserve(report.findings.size());
+  for (const CampaignFinding& finding : report.findings) ordered.push_back(&finding);
+  std::ranges::stable_sort(ordered, {},
+                           [](const CampaignFinding* one) { return std::pair(group_of(*one), one->state); });
+  return ordered;
 }
 
-void write_campaign_findings(HtmlWriter& html, const CampaignReport& report, FindingGroup group) {
-  std::size_t count = 0;
-  for (const CampaignFinding& f : report.findings) count += group_of(f) == group ? 1 : 0;
-  if (count == 0) return;
-  open_section(html, fmt::format("{} ({})", heading_of(group), count));
-  std::size_t shown = 0;
-  for (const CampaignFinding& f : report.findings) {
-    if (group_of(f) == group && shown++ < most_drawn_findings) write_finding(html, report, f);
+std::string anchor_of(const CampaignFinding& finding) {
+  return fmt::format("{}-{}", state_word(finding.state), finding.id);
+}
+
+std::string_view tone_of(const CampaignFinding& finding) {
+  return finding.state == FindingState::known ? "unknown" : "bad";
+}
+
+std::string status_text(const CampaignFinding& finding) {
+  if (finding.state == FindingState::known && !finding.until.empty()) return "accepted until " + outside(finding.until);
+  if (finding.state == FindingState::overdue) return "overdue: was accepted until " + outside(finding.until);
+  return state_text(finding);
+}
+
+bool has_several_targets(const CampaignReport& report) {
+  return std::ranges::any_of(report.cells,
+                             [&](const CampaignCell& cell) { return cell.target != report.cells.front().target; });
+}
+
+const CampaignFinding* leading_finding(const CampaignReport& report) {
+  const auto first = std::ranges::min_element(
+      report.findings, {}, [](const CampaignFinding& one) { return std::pair(group_of(one), one.state); });
+  return first == report.findings.end() || first->state == FindingState::known ? nullptr : &*first;
+}
+
+void write_finding_card(HtmlWriter& html, const CampaignReport& report, const CampaignFinding& finding,
+                        const CampaignExtras& extras) {
+  const std::string target = has_several_targets(report) ? " · " + outside(finding.target) : "";
+  write_card(html, {finding_title(finding) + target, tone_of(finding), anchor_of(finding)}, [&](HtmlWriter& card) {
+    card.value_element("p", {{"class", "lead"}}, spoken(finding.sentence));
+    card.value_element("p", {{"class", "advice"}}, circumstances_of(finding));
+    draw_steps_of_finding(card, finding, extras);
+    write_repeat_command(card, finding.repro, report.folder);
+    card.open("div", {{"class", "folds"}});
+    write_fold(card, "Details", [&](HtmlWriter& fold) { write_finding_facts(fold, report, finding); });
+    write_fold(card, fmt::format("{} of its runs", finding.run_ids.size()),
+               [&finding](HtmlWriter& fold) { write_runs_of_finding(fold, finding); });
+    if (is_relative_link(finding.page)) card.element("a", {{"href", finding.page}}, "The whole run");
+    card.close("div");
+  });
+}
+
+void write_other_finding_links(HtmlWriter& html, const CampaignReport& report) {
+  constexpr std::size_t most_links = 12;
+  const std::vector<const CampaignFinding*> others = other_findings(report);
+  std::vector<FindingLink> links;
+  for (const CampaignFinding* finding : std::span(others).first(std::min(others.size(), most_links))) {
+    const MatchedIssue issue = matched_issue(*finding);
+    std::string note = status_text(*finding);
+    if (!issue.name.empty()) note += ": " + outside(issue.name) + ", " + outside(issue.fix);
+    if (has_several_targets(report)) note += " · " + outside(finding->target);
+    links.push_back(
+        {tone_of(*finding), distinct_title(finding->anomaly, finding->cause), note, "#" + anchor_of(*finding)});
   }
-  if (count > most_drawn_findings)
-    html.element("p", {}, fmt::format("and {} more in campaign.json", count - most_drawn_findings));
-  html.close("section").line_break();
+  if (others.size() > most_links)
+    links.push_back({"untested", fmt::format("and {} more", others.size() - most_links), "", "#findings"});
+  write_card(html, {leading_finding(report) == nullptr ? "Known findings" : "More findings"},
+             [&links](HtmlWriter& card) { write_finding_links(card, links); });
+}
+
+void write_other_finding_cards(HtmlWriter& html, const CampaignReport& report, const CampaignExtras& extras) {
+  const std::vector<const CampaignFinding*> others = other_findings(report);
+  for (const CampaignFinding* finding : std::span(others).first(std::min(others.size(), most_drawn_findings)))
+    write_finding_card(html, report, *finding, extras);
+  if (others.size() > most_drawn_findings)
+    html.element("p", {}, fmt::format("and {} more in campaign.json", others.size() - most_drawn_findings));
+}
+
+void write_unseen_findings(HtmlWriter& html, const CampaignReport& report) {
+  TextTable table{{"finding", "of", "note"}};
+  for (const CampaignGone& gone : report.gone) {
+    table.rows.push_back({distinct_title(gone.anomaly, gone.cause),
+                          outside(gone.target) + " × " + outside(gone.workload),
+                          "not seen in " + counted(gone.runs, "run") + "; last seen " + outside(gone.last_seen)});
+  }
+  for (const CampaignKnownUnseen& known : report.known_unseen) {
+    table.rows.push_back({classes_text(known.anomaly),
+                          outside(known.target) + (known.workload.empty() ? "" : " × " + outside(known.workload)),
+                          "listed as known until " + outside(known.until) + ": " + spoken(known.why)});
+  }
+  write_table_card(html, "Not seen this time", table);
 }
 
 // A string in JSON is one in TOML too.
@@ -196,7 +201,7 @@ std::vector<std::string> known_table_lines(const std::vector<CampaignFinding>& f
 void write_known_tables(HtmlWriter& html, const std::vector<CampaignFinding>& findings) {
   const std::vector<std::string> lines = known_table_lines(findings);
   if (lines.empty()) return;
-  html.open("details").element("summary", {}, "Accept a failure as known");
+  html.open("details").element("summary", {}, "Accept a finding as known");
   html.element("p", {},
                "Add its table to the campaign file, and fill in the last two lines. Two bugs can share a cause, so "
                "keep `tests`, if the table has it: the same cause in another test then counts as new.");

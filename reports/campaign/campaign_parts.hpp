@@ -3,34 +3,68 @@
 
 #include <faultline/campaign_report.hpp>
 
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "campaign_page.hpp"
 #include "campaign_words.hpp"
-#include "html/html_parts.hpp"
+#include "changes.hpp"
+#include "html/html_writer.hpp"
 
 namespace faultline::reports {
 
-inline void heads(HtmlWriter& html, std::initializer_list<std::string_view> names) {
-  html.open("thead").open("tr");
-  for (const std::string_view name : names) html.element("th", {{"scope", "col"}}, name);
-  html.close("tr").close("thead");
-}
-
-inline void open_section(HtmlWriter& html, std::string_view title) { html.open("section").element("h2", {}, title); }
-
-inline void open_table(HtmlWriter& html, std::string_view kind = {}) {
-  html.open("div", {{"class", "table"}, {"tabindex", "0"}});
-  kind.empty() ? html.open("table") : html.open("table", {{"class", std::string(kind)}});
-}
-
-inline void close_table(HtmlWriter& html) { html.close("tbody").close("table").close("div"); }
-
 std::string hunt_for_terminal(const CampaignReport& report);
 
-// One row for each finding of a hunt.
-void write_findings_overview(HtmlWriter& html, const CampaignReport& report);
-// The details of the findings of one group.
-void write_campaign_findings(HtmlWriter& html, const CampaignReport& report, FindingGroup group);
+// campaign_tables.cpp
+
+// An item of a <dl>.
+void write_fact(HtmlWriter& html, std::string_view label, std::string_view value);
+
+// Its texts are escaped. On a narrow screen each row becomes a block, in which the heads label the cells.
+struct TextTable {
+  std::vector<std::string> heads;
+  std::vector<std::vector<std::string>> rows = {};
+};
+// They write nothing for a table without rows.
+void write_text_table(HtmlWriter& html, const TextTable& table);
+void write_table_card(HtmlWriter& html, std::string title, const TextTable& table);
+
+void write_changes_card(HtmlWriter& html, const Changes& changes);
+void write_run_notes(HtmlWriter& html, std::string title, const std::vector<CampaignRunNote>& notes);
+void write_canaries(HtmlWriter& html, const CampaignReport& report);
+void write_matrix(HtmlWriter& html, const CampaignReport& report);
+void write_slowest_checks(HtmlWriter& html, const CampaignReport& report);
+void write_campaign_coverage(HtmlWriter& html, const CampaignReport& report);
+void write_campaign_facts(HtmlWriter& html, const CampaignReport& report);
+
+// campaign_findings.cpp
+
+// Those that fail the campaign come first, and among them those that match no known issue.
+std::vector<const CampaignFinding*> findings_in_order(const CampaignReport& report);
+std::string anchor_of(const CampaignFinding& finding);
+std::string_view tone_of(const CampaignFinding& finding);
+// "new", "accepted until 2027-02-01"
+std::string status_text(const CampaignFinding& finding);
+bool has_several_targets(const CampaignReport& report);
+// The finding that the page opens with: a new one if there is one. Null if all are accepted.
+const CampaignFinding* leading_finding(const CampaignReport& report);
+
+void write_finding_card(HtmlWriter& html, const CampaignReport& report, const CampaignFinding& finding,
+                        const CampaignExtras& extras);
+// The findings other than the leading one: a line for each, and a card for each.
+void write_other_finding_links(HtmlWriter& html, const CampaignReport& report);
+void write_other_finding_cards(HtmlWriter& html, const CampaignReport& report, const CampaignExtras& extras);
+void write_unseen_findings(HtmlWriter& html, const CampaignReport& report);
 // A [[known]] table for each finding that has none.
 std::vector<std::string> known_table_lines(const std::vector<CampaignFinding>& findings);
 void write_known_tables(HtmlWriter& html, const std::vector<CampaignFinding>& findings);
+
+// campaign_nights.cpp
+
+// They write nothing without earlier nights.
+void write_last_nights(HtmlWriter& html, const CampaignReport& report, std::span<const FindingTrend> trends);
+void write_night_counts(HtmlWriter& html, const CampaignReport& report);
 
 }  // namespace faultline::reports

@@ -86,16 +86,6 @@ std::string changes_for_markdown(const Changes& changes) {
   return text;
 }
 
-void write_changes(HtmlWriter& html, const Changes& changes) {
-  if (changes.rows.empty()) return;
-  html.value_element("p", {}, changes.heading + ":").open("ul", {{"class", "properties"}, {"aria-label", "Changes"}});
-  for (const ChangeRow& row : changes.rows) {
-    html.open("li", {{"class", std::string(row.tone)}}).element("b", {}, row.glyph).element("span", {}, row.label);
-    html.value_element("div", {}, row.text).close("li");
-  }
-  html.close("ul").line_break();
-}
-
 Value comparison_value(const Comparison& tests) {
   const auto list = [](const std::vector<std::string>& names) { return Value::list({names.begin(), names.end()}); };
   return Value::map({{"utc", tests.earlier_utc},

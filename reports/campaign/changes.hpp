@@ -4,8 +4,6 @@
 #include <faultline/campaign_report.hpp>
 #include <faultline/value.hpp>
 
-#include "html/html_writer.hpp"
-
 namespace faultline::reports {
 
 struct ChangeRow {
@@ -30,7 +28,6 @@ std::string date_and_commit(const std::string& utc, const std::string& commit);
 
 std::string changes_for_terminal(const Changes& changes);
 std::string changes_for_markdown(const Changes& changes);
-void write_changes(HtmlWriter& html, const Changes& changes);
 Value comparison_value(const Comparison& tests);
 
 }  // namespace faultline::reports

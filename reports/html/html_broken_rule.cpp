@@ -1,8 +1,11 @@
 #include "html_broken_rule.hpp"
 
 #include <algorithm>
+#include <utility>
 
+#include "frame.hpp"
 #include "pictures/rule_pictures.hpp"
+#include "steps/finding_pictures.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
@@ -10,9 +13,7 @@ namespace faultline::reports {
 namespace {
 
 constexpr const char* broken_rule_css = R"css(
-.rule-advice{margin:8px 0}
-.rule-advice .commands{margin:6px 0 0;width:fit-content;padding:4px 10px}
-.rule-evidence{container-type:inline-size;margin:12px 0 18px;padding-top:10px;border-top:1px solid var(--line)}
+.rule-evidence{container-type:inline-size;margin:10px 0}
 .rule-parts{display:grid;grid-template-columns:minmax(0,1fr);gap:16px 28px}
 .rule-parts :is(h2,h3){font-size:14px;font-weight:700;color:var(--text);margin:16px 0 6px}
 .rule-parts>div>:first-child{margin-top:0}
@@ -24,7 +25,7 @@ white-space:pre-wrap;overflow-wrap:anywhere}
 .rule-parts pre strong{color:var(--bad)}
 .rule-parts a{white-space:nowrap}
 body:has(#history[hidden]) .rule-parts a[href="#history"]{display:none}
-@container (min-width:780px){.rule-parts:has(>div+div){grid-template-columns:minmax(0,1fr) max(340px,36%)}}
+@container (min-width:1000px){.rule-parts:has(>div+div){grid-template-columns:minmax(0,1fr) max(340px,32%)}}
 )css";
 
 // The position after the JSON string that opens at `quote`, or the end of a text that was cut short.
@@ -100,7 +101,7 @@ void write_wrong_message(HtmlWriter& html, const RuleViolation& violation) {
   html.close("bdi").close("pre");
 }
 
-void write_rule_details(HtmlWriter& html, const RuleViolation& violation, const RuleContext& context) {
+void write_logs_and_message(HtmlWriter& html, const RuleViolation& violation, const RuleContext& context) {
   const std::string_view heading = context.heading_tag;
   const auto followed = context.consequences.empty() ? std::span(violation.followed) : context.consequences;
   const bool shows_logs = std::ranges::any_of(violation.logs, [](const auto& log) { return !log.terms.empty(); });
@@ -126,27 +127,33 @@ void write_rule_details(HtmlWriter& html, const RuleViolation& violation, const 
 
 void write_rule_advice(HtmlWriter& html, const RuleViolation& violation, std::string_view command,
                        std::string_view note) {
-  html.open("div", {{"class", "rule-advice"}}).element("p", {}, rule_advice(&violation));
-  if (!command.empty()) {
-    html.open("ul", {{"class", "commands"}}).open("li").value_element("code", {{"class", "cmd"}}, command);
-    if (!note.empty()) html.text(" ").element("span", {{"class", "note"}}, note);
-    html.close("li").close("ul");
-  }
-  html.close("div").line_break();
+  html.element("p", {{"class", "advice"}}, rule_advice(&violation));
+  if (violation.is_guess) html.element("p", {{"class", "caveat"}}, guessed_fields_caveat);
+  if (command.empty()) return;
+  if (note.starts_with("# ")) note.remove_prefix(2);
+  const Command repeat{std::string(command), std::string(note)};
+  write_commands(html, {&repeat, 1});
 }
 
 void write_rule_evidence(HtmlWriter& html, const RuleViolation& violation, const RuleContext& context) {
-  html.open("div", {{"class", "rule-evidence"}});
-  if (violation.is_guess) html.element("p", {{"class", "caveat"}}, guessed_fields_caveat);
-  html.open("div", {{"class", "rule-parts"}});
+  html.open("div", {{"class", "rule-evidence"}}).open("div", {{"class", "rule-parts"}});
   if (!violation.rows.empty()) {
-    draw_rule_messages(html.open("div").element(context.heading_tag, {}, "Messages"), violation);
+    draw_step_picture(html.open("div"), picture_of_rule(violation));
     html.close("div");
   }
-  write_rule_details(html, violation, context);
+  write_logs_and_message(html, violation, context);
   html.close("div").close("div").line_break();
 }
 
-std::string broken_rule_style() { return broken_rule_css + rule_messages_style() + rule_logs_style(); }
+void write_rule_fold(HtmlWriter& html, const RuleViolation& violation, const RuleContext& context) {
+  HtmlWriter parts;
+  write_logs_and_message(parts, violation, context);
+  if (parts.is_blank()) return;
+  write_fold(html, "The logs and the message", [&parts](HtmlWriter& fold) {
+    fold.open("div", {{"class", "rule-parts"}}).append(std::move(parts)).close("div");
+  });
+}
+
+std::string broken_rule_style() { return broken_rule_css + rule_logs_style(); }
 
 }  // namespace faultline::reports

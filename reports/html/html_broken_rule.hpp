@@ -21,6 +21,8 @@ struct RuleContext {
 void write_rule_advice(HtmlWriter& html, const RuleViolation& violation, std::string_view command = {},
                        std::string_view note = {});
 void write_rule_evidence(HtmlWriter& html, const RuleViolation& violation, const RuleContext& context);
+// All of that but the picture of the messages, in a fold.
+void write_rule_fold(HtmlWriter& html, const RuleViolation& violation, const RuleContext& context);
 
 // A page that calls them adds this to style_sheet().
 std::string broken_rule_style();

@@ -30,12 +30,10 @@ void write_node_findings(HtmlWriter& html, const ReportInput& input);
 void write_leading_rule(HtmlWriter& html, const ReportInput& input);
 // What was exercised: where the counterexample would be. Nothing for an empty history.
 void write_coverage(HtmlWriter& html, const ReportInput& input);
-// The lanes and the steps of a live finding.
+// The picture of the steps of a live finding, and its clues.
 void write_account(HtmlWriter& html, const ReportInput& input);
 // What happened, sentence by sentence; nothing if nobody told.
 void write_story(HtmlWriter& html, const ReportInput& input);
-// As a list, which numbers them itself.
-void write_sentences(HtmlWriter& html, std::span<const std::string> sentences, std::size_t first);
 void write_reproduce(HtmlWriter& html, const ReportInput& input);
 void write_minimal(HtmlWriter& html, const ReportInput& input);
 void write_primer(HtmlWriter& html);

@@ -121,40 +121,6 @@ void write_coverage(HtmlWriter& html, const ReportInput& input) {
   html.close("section").close("div").line_break();
 }
 
-void write_story(HtmlWriter& html, const ReportInput& input) {
-  if (input.story.empty()) return;
-  const auto& steps = input.space_time.steps;
-  html.open("div", {{"class", steps.empty() ? "" : "evidence"}});
-  if (!steps.empty()) {
-    html.open("section").element("h2", {}, "Nodes and messages").open("figure");
-    draw_space_time(html, input, {.width = 752, .class_name = "wide"});
-    draw_space_time(html, input, {.width = 368, .class_name = "narrow"});
-    html.element("figcaption", {{"class", "legend"}},
-                 "Time runs down, not to scale. Only messages that lead to a step are drawn. × is a lost message, and "
-                 "a shaded node is cut off.");
-    html.close("figure").close("section");
-  }
-  html.open("section", {{"aria-labelledby", "story"}}).element("h2", {{"id", "story"}}, "What happened");
-  const std::size_t earlier = steps.empty() ? 0 : std::min(steps.front().number - 1, input.story.size());
-  if (earlier > 0) {
-    html.open("details").element("summary", {}, counted(earlier, "earlier step"));
-    write_sentences(html, std::span(input.story).first(earlier), 1);
-    html.close("details");
-  }
-  write_sentences(html, std::span(input.story).subspan(earlier), earlier + 1);
-  html.close("section").close("div").line_break();
-}
-
-void write_sentences(HtmlWriter& html, std::span<const std::string> sentences, std::size_t first) {
-  html.open("ol", {{"class", "story"}, {"start", std::to_string(first)}});
-  for (const std::string& sentence : sentences) {
-    const std::string number = fmt::format("{}. ", first++);
-    html.value_element("li", {}, spoken(sentence.substr(sentence.starts_with(number) ? number.size() : 0)))
-        .line_break();
-  }
-  html.close("ol");
-}
-
 void write_reproduce(HtmlWriter& html, const ReportInput& input) {
   html.open("section", {{"aria-labelledby", "reproduce"}})
       .element("h2", {{"id", "reproduce"}}, "Reproduce")

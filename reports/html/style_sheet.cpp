@@ -2,6 +2,7 @@
 
 #include "palette.hpp"
 #include "shell.hpp"
+#include "steps/step_picture.hpp"
 
 namespace faultline::reports {
 
@@ -227,7 +228,7 @@ details:not([open],.checks *),.on-screen,.long tr:nth-child(n+9){display:none}
 std::string page_style() { return "\n" + palette_css() + (page_rules + 1); }
 
 std::string style_sheet() {
-  return page_style() + (frame_rules + 1) + (picture_rules + 1) + std::string(shell_rules());
+  return page_style() + (frame_rules + 1) + (picture_rules + 1) + step_picture_style() + std::string(shell_rules());
 }
 
 }  // namespace faultline::reports

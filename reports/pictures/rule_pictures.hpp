@@ -1,7 +1,7 @@
-// The two pictures of a broken rule: its messages as a sequence diagram, and the logs as in the Raft paper. Pure.
+// The logs of a broken rule, drawn as in the Raft paper. Pure.
 //
-// Both are HTML, so the browser wraps their labels, which keep their size at any width and cannot overlap. Without a
-// style sheet they read as a list and a table. Any field of the violation may be empty or inconsistent.
+// The picture is HTML, and reads as a table without a style sheet. Any field of the violation may be empty or
+// inconsistent.
 #pragma once
 
 #include <string>
@@ -10,9 +10,6 @@
 #include "html/html_writer.hpp"
 
 namespace faultline::reports {
-
-void draw_rule_messages(HtmlWriter& html, const RuleViolation& violation);
-std::string rule_messages_style();
 
 void draw_rule_logs(HtmlWriter& html, const RuleViolation& violation);
 std::string rule_logs_style();

@@ -20,7 +20,4 @@ void draw_timeline(HtmlWriter& html, const History& history, const Anomaly& anom
 // history.
 void draw_overview(HtmlWriter& html, const ReportInput& input, const Drawing& drawing);
 
-// REQUIRES: input.space_time has nodes and steps.
-void draw_space_time(HtmlWriter& html, const ReportInput& input, const Drawing& drawing);
-
 }  // namespace faultline::reports

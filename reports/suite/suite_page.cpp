@@ -1,15 +1,20 @@
-// The suite's page: the problems, the list of tests, and beside it the first problem or the test that the reader has chosen.
+// The page of a suite. Its first screen says what broke and whether that is new: the first new finding, with its picture
+// and its command, beside a square for each test.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+#include <span>
+
 #include "campaign/campaign_parts.hpp"
 #include "campaign/changes.hpp"
+#include "finding_title.hpp"
 #include "history/base/phrases.hpp"
+#include "html/frame.hpp"
+#include "html/html_account.hpp"
 #include "html/html_broken_rule.hpp"
-#include "html/html_parts.hpp"
-#include "html/style_sheet.hpp"
-#include "pictures/lanes_svg.hpp"
-#include "shell.hpp"
+#include "html/html_overview.hpp"
+#include "steps/finding_pictures.hpp"
 #include "suite_report.hpp"
 #include "words.hpp"
 
@@ -17,32 +22,20 @@ namespace faultline::reports {
 namespace {
 
 constexpr const char* suite_rules = R"css(
-.suite{display:grid;grid-template-columns:minmax(0,380px) minmax(0,1fr);gap:10px 34px;margin-top:16px;border-top:1px solid var(--line)}
-.suite nav h2{margin:14px 8px 4px}
-.suite nav a{display:grid;grid-template-columns:20px minmax(0,1fr);padding:3px 8px;text-decoration:none}
-.suite nav a:hover{background:var(--panel)}
-.suite nav a.bad{background:var(--bad-fill);font-weight:650}
-.suite b{color:var(--tone)}
-.suite small{color:var(--soft);font-weight:400;white-space:nowrap}
-.suite article{display:none;margin:16px 0 36px;scroll-margin-top:16px}
-.suite article:target,.suite main:not(:has(:target)) article.shown{display:block}
-.suite article>h2{font-size:19px;line-height:1.35;color:var(--text)}
-.suite article>p,.suite .commands{margin:8px 0}
-.suite .story{margin:12px 0}
-.suite .story li:last-child{color:var(--bad)}
-.suite:has(.rule-evidence){grid-template-columns:minmax(0,310px) minmax(0,1fr)}
-.suite article:has(.rule-evidence)>h2{color:var(--bad)}
-.suite .sentence{font-size:17px}
-.suite article>p{overflow-wrap:anywhere}
-.suite main>details pre{white-space:pre-wrap;overflow-wrap:anywhere}
-.problems{margin:14px 0;padding-left:28px}
-.problems li{margin:8px 0;overflow-wrap:anywhere}
-.problems a{font-weight:650;color:var(--tone)}
-.problems p{margin:0}
-@media (max-width:900px){.suite{display:flex;flex-direction:column-reverse}}
+.test{margin:0;border-top:1px solid var(--faint)}
+.test>summary{display:flex;gap:8px;align-items:baseline;padding:4px 0;color:var(--text);font-size:14px}
+.test>summary b{flex:none;width:1.1em;color:var(--tone)}
+.test>summary>span{flex:1;display:flex;flex-wrap:wrap;justify-content:space-between;gap:0 14px}
+.test>summary small{color:var(--soft);font-size:13px}
+.test>summary::after{content:"▸";color:var(--soft)}
+.test[open]>summary::after{content:"▾"}
+.test[open]{padding-bottom:10px}
+.variants td{font-size:13px}
+.variants td:first-child{width:30%}
+.variants b{color:var(--tone)}
 )css";
 
-std::string suite_tone(const SuiteReport& report) {
+std::string_view suite_tone(const SuiteReport& report) {
   switch (report.exit_code()) {
     case 0: return "good";
     case 1: return "bad";
@@ -51,113 +44,220 @@ std::string suite_tone(const SuiteReport& report) {
   }
 }
 
-void write_problem_list(HtmlWriter& html, const SuiteReport& report) {
-  if (report.problems.empty()) return;
-  html.open("ol", {{"class", "problems"}, {"aria-label", "Problems"}});
-  for (const SuiteProblem& problem : report.problems) {
-    html.open("li", {{"class", problem.is_known ? "unknown" : "bad"}});
-    html.element("a", {{"href", "#" + problem.id}}, fmt::format("✗ {}", report.title_of(problem)));
-    if (problem.is_known) html.text(" · known");
-    if (const auto blocked = report.tests_blocked_by(problem); !blocked.empty())
-      html.text(" · blocks " + counted(blocked.size(), "test"));
-    html.value_element("p", {}, spoken(problem.sentence)).close("li");
+// Null if every finding is known.
+const SuiteProblem* first_new_problem(const SuiteReport& report) {
+  const auto found = std::ranges::find(report.problems, false, &SuiteProblem::is_known);
+  return found == report.problems.end() ? nullptr : &*found;
+}
+
+std::string since_baseline(const SuiteReport& report, const SuiteProblem& problem) {
+  if (!report.comparison || std::ranges::count(report.comparison->newly_failing, problem.id) == 0) return {};
+  const std::string& commit = report.comparison->earlier_commit;
+  return " That test passed in the baseline" + (commit.empty() ? "" : ", at commit " + outside(commit, 40)) + ".";
+}
+
+std::string page_sentence(const SuiteReport& report) {
+  if (const SuiteProblem* problem = first_new_problem(report))
+    return report.title_of(*problem) + "." + since_baseline(report, *problem);
+  if (const std::string reason = why_no_pass(report); !reason.empty()) return "This is no pass: " + reason + ".";
+  return "Of " + counted(report.tests.size(), "test") + ", " + report.counts_text() + ".";
+}
+
+// Variants with the same result share a row.
+void write_variant_table(HtmlWriter& html, const SuiteTest& test) {
+  const auto detail_of = [](const SuiteVariant& variant) {
+    const bool lists_facts = variant.state == SuiteState::passed && variant.detail.empty() && !variant.facts.empty();
+    return lists_facts ? fmt::format("Seen: {}.", fmt::join(variant.facts, "; ")) : spoken(variant.detail);
+  };
+  std::vector<SuiteVariant> left = test.variants;
+  html.open("table", {{"class", "variants"}});
+  while (!left.empty()) {
+    const SuiteStateWords& words = words_of(left.front().state);
+    const auto result = std::pair(left.front().state, detail_of(left.front()));
+    std::vector<std::string> names;
+    std::erase_if(left, [&](const SuiteVariant& one) {
+      const bool is_same = std::pair(one.state, detail_of(one)) == result;
+      if (is_same) names.push_back(fmt::format("{}:{}", test.name, one.name));
+      return is_same;
+    });
+    html.open("tr", {{"class", std::string(words.tone)}}).element("td", {{"class", "mono"}}, join(names, ", "));
+    html.open("td").element("b", {}, fmt::format("{} {}", words.glyph, words.text));
+    html.text(" ").value(result.second).close("td").close("tr");
   }
-  html.close("ol");
+  html.close("table");
 }
 
-void write_test_list(HtmlWriter& html, const SuiteReport& report) {
-  html.open("nav", {{"aria-label", "Tests"}});
-  std::string_view topic;
-  for (const SuiteTest& test : report.tests) {
-    if (std::exchange(topic, test.topic) != test.topic) html.element("h2", {}, topic);
-    const SuiteStateWords& words = words_of(test.state());
-    html.open("a", {{"href", fmt::format("#{}", test.name)}, {"class", std::string(words.tone)}});
-    html.element("b", {{"title", std::string(words.text)}}, words.glyph).open("span").text(test.title).text(" ");
-    if (test.state() != SuiteState::failed)
-      html.element("small", {}, test.state() == SuiteState::known ? "known" : test.note());
-    html.close("span").close("a").line_break();
-  }
-  html.close("nav");
-}
-
-void write_test_steps(HtmlWriter& html, const SuiteProblem& failure) {
-  const std::vector<FindingAccount::Step>& steps = failure.account.steps;
-  if (steps.size() < 2 || failure.history == nullptr) return;
-  html.open("figure", {{"class", "wide"}});
-  draw_lanes(html, *failure.history, failure.account, failure.first_drawn_step, 860);
-  html.element("figcaption", {{"class", "legend"}},
-               "Time is not to scale. Arrows are some of the messages: × is a lost one, and a red one was held back.");
-  html.close("figure").open("ol", {{"class", "story"}});
-  for (const FindingAccount::Step& step : steps) html.value_element("li", {}, outside(step.text, 600) + ".");
-  html.close("ol");
-}
-
-void write_test_failure(HtmlWriter& html, const SuiteProblem& failure) {
-  write_test_steps(html, failure);
-  html.open("ul", {{"class", "commands"}}).open("li");
-  html.value_element("code", {{"class", "cmd"}}, harmless(failure.command)).close("li").close("ul");
-  html.open("p").text(failure.evidence()).text(" ");
-  html.element("a", {{"href", failure.directory + "/report.html"}}, "The run's page");
-  html.text(" has the evidence, and the logs of the nodes.").close("p");
-}
-
-void write_variant_rows(HtmlWriter& html, const SuiteTest& test, bool only_gaps) {
-  for (const SuiteVariant& variant : test.variants) {
-    if (only_gaps && (variant.detail.empty() || !variant.blocked_by.empty())) continue;
-    const SuiteStateWords& words = words_of(variant.state);
-    html.open("tr", {{"class", std::string(words.tone)}});
-    html.element("td", {{"class", "mono"}}, fmt::format("{}:{}", test.name, variant.name));
-    html.open("td", {{"class", "word"}}).element("b", {}, words.glyph).text(" ").text(words.text).close("td");
-    const bool lists_facts = variant.state == SuiteState::passed && variant.detail.empty();
-    html.value_element("td", {},
-                       lists_facts ? fmt::format("Seen: {}.", fmt::join(variant.facts, "; ")) : spoken(variant.detail))
-        .close("tr");
-  }
-}
-
-// The messages show the cause, so the steps that provoked it are folded.
-void write_rule_problem(HtmlWriter& html, const SuiteProblem& problem) {
-  const RuleViolation& violation = *problem.violation;
+void write_problem_folds(HtmlWriter& html, const SuiteReport& report, const SuiteProblem& problem) {
   const std::string page = problem.directory + "/report.html";
-  html.value_element("p", {{"class", "sentence"}}, spoken(violation.sentence));
-  write_rule_advice(html, violation, problem.command, problem.evidence());
-  write_rule_evidence(html, violation, {.consequences = problem.consequences, .history_link = page + "#others"});
-  if (problem.history != nullptr && problem.account.steps.size() >= 2) {
-    write_test_steps(html.open("details").element("summary", {}, "The steps of " + outside(problem.played)), problem);
-    html.close("details");
-  }
-  html.open("p").element("a", {{"href", page}}, "The run's page");
-  html.text(" has the history, and the logs of the nodes.").close("p");
-}
-
-void write_problem(HtmlWriter& html, const SuiteReport& report, const SuiteProblem& problem) {
-  const SuiteTest* test = report.test_of(problem);
-  html.open("article", {{"id", problem.id}, {"class", &problem == &report.problems.front() ? "shown" : ""}});
-  html.element("h2", {}, fmt::format("✗ {}", report.title_of(problem)));
+  html.open("div", {{"class", "folds"}});
   if (problem.violation) {
-    write_rule_problem(html, problem);
+    write_rule_fold(html, *problem.violation, {.consequences = problem.consequences, .history_link = page + "#others"});
+    write_fold(html, "The steps of the test", [&](HtmlWriter& fold) {
+      draw_step_picture(fold, picture_of_account(problem.account, report.title_of(problem)));
+    });
   } else {
-    if (test != nullptr) html.element("p", {}, fmt::format("{} {}. {}", test->story, test->source, test->advice));
-    write_test_failure(html, problem);
+    write_message_fold(html, problem.account);
   }
-  if (test != nullptr) {
-    write_variant_rows(html.open("table"), *test, false);
-    html.close("table");
+  if (const SuiteTest* test = report.test_of(problem)) {
+    write_fold(html, "The test", [test](HtmlWriter& fold) {
+      write_variant_table(fold.element("p", {}, fmt::format("{}. {}", test->title, test->story)), *test);
+    });
   }
-  html.close("article").line_break();
+  if (is_relative_link(page)) html.element("a", {{"href", page}}, "The whole run, with the nodes' logs");
+  html.close("div");
 }
 
-void write_test(HtmlWriter& html, const SuiteTest& test) {
-  html.open("article", {{"id", std::string(test.name)}});
-  html.element("h2", {}, test.title).element("p", {}, fmt::format("{} {}.", test.story, test.source));
-  if (const std::string& blocker = test.leading_variant().blocked_by; !blocker.empty())
-    html.open("p")
-        .text("This test can tell nothing until ")
-        .element("a", {{"href", "#" + blocker}}, blocker)
-        .text(" is fixed.")
-        .close("p");
-  write_variant_rows(html.open("table"), test, false);
-  html.close("table").close("article").line_break();
+void write_problem_evidence(HtmlWriter& html, const SuiteReport& report, const SuiteProblem& problem) {
+  html.value_element("p", {{"class", "lead"}},
+                     spoken(problem.violation ? problem.violation->sentence : problem.sentence));
+  if (problem.violation) {
+    write_rule_advice(html, *problem.violation);
+    draw_step_picture(html, picture_of_rule(*problem.violation));
+  } else {
+    if (const SuiteTest* test = report.test_of(problem))
+      html.element("p", {{"class", "advice"}}, fmt::format("{}. {}", test->source, test->advice));
+    const std::vector<FindingAccount::Step>& steps = problem.account.steps;
+    const bool repeats_sentence = !steps.empty() && steps.back().text == without_full_stop(problem.sentence);
+    draw_step_picture(html, picture_of_account(problem.account, repeats_sentence ? report.title_of(problem) : ""));
+  }
+  write_repeat_command(html, problem.command, report.folder);
+  if (const std::string evidence = problem.evidence(); !evidence.empty())
+    html.value_element("p", {{"class", "advice"}}, spoken(evidence));
+  write_problem_folds(html, report, problem);
+}
+
+void write_problem_card(HtmlWriter& html, const SuiteReport& report, const SuiteProblem& problem) {
+  const CardHead head{.title = report.title_of(problem) + (problem.is_known ? " (known)" : ""),
+                      .tone = problem.is_known ? "unknown" : "bad",
+                      .id = problem.id};
+  write_card(html, head, [&](HtmlWriter& card) { write_problem_evidence(card, report, problem); });
+}
+
+void write_problem_links(HtmlWriter& html, const SuiteReport& report, bool are_known) {
+  std::vector<FindingLink> links;
+  for (const SuiteProblem& problem : report.problems) {
+    if (problem.is_known != are_known || &problem == first_new_problem(report)) continue;
+    const std::size_t waiting = report.tests_blocked_by(problem).size();
+    const std::string note = waiting == 0 ? "" : "; " + counted(waiting, "test waits", "tests wait") + " for its fix";
+    links.push_back(
+        {are_known ? "unknown" : "bad", report.title_of(problem), outside(problem.played) + note, "#" + problem.id});
+  }
+  write_card(html, {are_known ? "Known findings" : "More findings, in the order in which to fix them"},
+             [&links](HtmlWriter& card) { write_finding_links(card, links); });
+}
+
+// The words are those of the legend.
+Square square_of_state(SuiteState state) {
+  switch (state) {
+    case SuiteState::passed: return {"good", "", "passed"};
+    case SuiteState::failed: return {"bad", "✗", "failed"};
+    case SuiteState::known: return {"unknown", "✗", "known to fail"};
+    case SuiteState::harmed:
+    case SuiteState::blocked: return {"untested", "…", "waiting for a fix"};
+    case SuiteState::inapplicable: return {"untested", "–", "not applicable"};
+    case SuiteState::undecided:
+    case SuiteState::not_reached:
+    case SuiteState::not_run: break;
+  }
+  return {"untested", "?", "not tested"};
+}
+
+std::vector<std::span<const SuiteTest>> tests_by_topic(const SuiteReport& report) {
+  std::vector<std::span<const SuiteTest>> topics;
+  for (auto first = report.tests.begin(); first != report.tests.end();) {
+    const auto end =
+        std::find_if(first, report.tests.end(), [&](const auto& one) { return one.topic != first->topic; });
+    topics.emplace_back(first, end);
+    first = end;
+  }
+  return topics;
+}
+
+std::string topic_anchor(const SuiteTest& first) { return fmt::format("topic-{}", first.name); }
+
+void write_state_counts(HtmlWriter& html, const SuiteReport& report) {
+  using enum SuiteState;
+  std::vector<Square> legend;
+  for (const SuiteState state : {passed, failed, known, blocked, not_run, inapplicable}) {
+    Square kind = square_of_state(state);
+    const auto count = std::ranges::count_if(
+        report.tests, [&kind](const SuiteTest& test) { return square_of_state(test.state()).words == kind.words; });
+    kind.words = fmt::format("{} {}", count, kind.words);
+    if (count > 0) legend.push_back(std::move(kind));
+  }
+  write_square_legend(html, legend);
+}
+
+void write_test_squares(HtmlWriter& html, const SuiteReport& report) {
+  html.open("ul", {{"class", "rows topics"}});
+  for (const std::span<const SuiteTest> topic : tests_by_topic(report)) {
+    html.open("li").element("a", {{"href", "#" + topic_anchor(topic.front())}}, topic.front().topic).text(" ");
+    html.open("span", {{"class", "squares"}});
+    for (const SuiteTest& test : topic) {
+      Square square = square_of_state(test.state());
+      square.words = fmt::format("{}: {}", test.title, square.words);
+      square.link = fmt::format("#{}", test.name);
+      write_square(html, square);
+    }
+    html.close("span").close("li").line_break();
+  }
+  html.close("ul");
+  write_state_counts(html, report);
+  const auto in_part = std::ranges::count_if(
+      report.tests, [](const SuiteTest& test) { return test.state() == SuiteState::passed && !test.is_complete(); });
+  if (in_part > 0)
+    html.element("p", {{"class", "advice"}}, fmt::format("Of those that passed, {} ran only in part.", in_part));
+  for (const std::string& caveat : report.caveats()) html.value_element("p", {{"class", "caveat"}}, spoken(caveat));
+  if (const std::string reason = why_no_pass(report); !reason.empty() && first_new_problem(report) != nullptr)
+    html.value_element("p", {{"class", "caveat"}}, "This is no pass: " + reason + ".");
+}
+
+// A known finding is only named here, so that it does not dominate a suite that has passed.
+void write_suite_summary(HtmlWriter& html, const SuiteReport& report) {
+  const SuiteProblem* leading = first_new_problem(report);
+  const PageContent tests = [&report](HtmlWriter& column) {
+    write_card(column, {counted(report.tests.size(), "test")},
+               [&report](HtmlWriter& card) { write_test_squares(card, report); });
+  };
+  const PageContent news = [&](HtmlWriter& column) {
+    write_problem_card(column, report, *leading);
+    write_problem_links(column, report, false);
+  };
+  const PageContent rest = [&](HtmlWriter& column) {
+    if (leading != nullptr) tests(column);
+    write_changes_card(column, changes_of(report.comparison, report.findings));
+    write_problem_links(column, report, true);
+  };
+  write_columns(html, leading != nullptr ? ColumnWidths::wide_and_narrow : ColumnWidths::even,
+                leading != nullptr ? news : tests, rest);
+}
+
+// The name of a test that has failed is the anchor of its finding.
+void write_test(HtmlWriter& html, const SuiteReport& report, const SuiteTest& test) {
+  const SuiteStateWords& words = words_of(test.state());
+  const bool has_failed = report.problem_of(test) != nullptr;
+  html.open("details",
+            {{"class", fmt::format("test {}", words.tone)}, {"id", has_failed ? "" : std::string(test.name)}});
+  html.open("summary").element("b", {}, words.glyph).open("span").element("span", {}, test.title).text(" ");
+  html.value_element("small", {}, spoken(test.note())).close("span").close("summary");
+  html.element("p", {}, fmt::format("{} {}.", test.story, test.source));
+  if (has_failed) html.open("p").element("a", {{"href", fmt::format("#{}", test.name)}}, "See its finding").close("p");
+  const auto blocker = std::ranges::find(report.problems, test.leading_variant().blocked_by, &SuiteProblem::id);
+  if (blocker != report.problems.end()) {
+    html.open("p").text("This test waits for a fix: ");
+    html.value_element("a", {{"href", "#" + blocker->id}}, report.title_of(*blocker)).close("p");
+  }
+  write_variant_table(html, test);
+  html.close("details").line_break();
+}
+
+void write_all_tests(HtmlWriter& html, const SuiteReport& report) {
+  for (const std::span<const SuiteTest> topic : tests_by_topic(report)) {
+    write_card(html, {.title = std::string(topic.front().topic), .id = topic_anchor(topic.front())},
+               [&](HtmlWriter& card) {
+                 for (const SuiteTest& test : topic) write_test(card, report, test);
+               });
+  }
 }
 
 void write_suite_note(HtmlWriter& html, std::string_view note) {
@@ -170,48 +270,57 @@ void write_suite_note(HtmlWriter& html, std::string_view note) {
   html.close("pre").close("figure");
 }
 
-void write_suite_summary(HtmlWriter& html, const SuiteReport& report) {
-  html.open("article", {{"class", "shown"}}).element("h2", {}, report.counts_text());
-  if (const std::string reason = why_no_pass(report); !reason.empty())
-    html.value_element("p", {{"class", "caveat"}}, "This is no pass: " + reason + ".");
-  html.element("p", {},
-               "A test passes if its decisive fact was seen, and no harm followed. Choose one to see what it does.");
-  for (const std::string& note : report.notes) write_suite_note(html, note);
-  for (const CampaignFinding& finding : report.findings) {
-    html.open("p").element("a", {{"href", finding.page}}, "Finding " + finding.id);
-    html.text(finding.state == FindingState::known ? ", known: " : ": ").value(spoken(finding.cause)).close("p");
-  }
-  html.open("table");
-  for (const SuiteTest& test : report.tests) write_variant_rows(html, test, true);
-  html.close("table").close("article");
+void write_suite_configuration(HtmlWriter& html, const SuiteReport& report) {
+  write_card(html, {"The suite"}, [&report](HtmlWriter& card) {
+    card.open("dl", {{"class", "config"}});
+    write_fact(card, "system", outside(report.system));
+    if (!report.commit.empty()) write_fact(card, "commit", outside(report.commit));
+    write_fact(card, "seed", std::to_string(report.seed));
+    write_fact(card, "tests", report.counts_text());
+    card.close("dl");
+    card.element("p", {{"class", "advice"}},
+                 "A test passes if the situation that it is about was seen, and no finding followed.");
+  });
+  write_card(html, {"The messages between the nodes"}, [&report](HtmlWriter& card) {
+    for (const std::string& note : report.notes) write_suite_note(card, note);
+  });
+  write_card(html, {"The findings of all runs, by id and cause"}, [&report](HtmlWriter& card) {
+    std::vector<FindingLink> links;
+    for (const CampaignFinding& finding : report.findings) {
+      const bool is_known = finding.state == FindingState::known;
+      links.push_back({is_known ? "unknown" : "bad", finding_title(finding) + (is_known ? " (known)" : ""),
+                       outside(finding.id) + " · " + spoken(finding.cause),
+                       is_relative_link(finding.page) ? finding.page : "#summary"});
+    }
+    write_finding_links(card, links);
+    write_known_tables(card, report.findings);
+  });
 }
 
 }  // namespace
 
 std::string render_suite_html(const SuiteReport& report) {
-  const std::string title = report.headline(), colour = suite_tone(report);
-  HtmlWriter html;
-  html.doctype().open("html", {{"lang", "en"}}).line_break();
-  write_head(html, {title + " · " + outside(report.system, 40) + " · Faultline", colour,
-                    style_sheet() + broken_rule_style() + suite_rules, campaign_script()});
-  html.open("body").open("div", {{"class", "page"}});
-  html.open("header", {{"class", "verdict " + colour}}).element("h1", {}, title);
-  html.value_element("p", {}, fmt::format("{} · {} · {:.0f} s", report.scope(), report.counts_text(), report.seconds))
-      .close("header");
-  write_changes(html, changes_of(report.comparison, report.findings));
-  for (const std::string& caveat : report.caveats()) html.value_element("p", {{"class", "caveat"}}, caveat);
-  write_problem_list(html, report);
-  html.open("div", {{"class", "suite"}});
-  write_test_list(html, report);
-  html.open("main");
-  for (const SuiteProblem& problem : report.problems) write_problem(html, report, problem);
-  for (const SuiteTest& test : report.tests) {
-    if (report.problem_of(test) == nullptr) write_test(html, test);
-  }
-  write_suite_summary(html, report);
-  write_known_tables(html, report.findings);
-  html.close("main").close("div").close("div").script(campaign_script()).close("body").close("html").line_break();
-  return html.take();
+  const PageContent other_problems = [&report](HtmlWriter& html) {
+    for (const SuiteProblem& problem : report.problems) {
+      if (&problem != first_new_problem(report)) write_problem_card(html, report, problem);
+    }
+  };
+  const char* findings_title = first_new_problem(report) == nullptr ? "Known findings" : "More findings";
+  return render_page(
+      {.title = report.headline() + " · " + outside(report.system, 40),
+       .subject = {outside(report.system), "the Raft suite",
+                   report.shard.empty() ? "" : "shard " + outside(report.shard),
+                   date_and_commit(report.utc, report.commit), time_text(report.seconds)},
+       .tone = suite_tone(report),
+       .verdict = report.headline(),
+       .sentence = plain_sentence(page_sentence(report)),
+       .tabs = {{"summary", "Summary", [&report](HtmlWriter& html) { write_suite_summary(html, report); }},
+                {"findings", findings_title, other_problems},
+                {"all-tests", "All tests", [&report](HtmlWriter& html) { write_all_tests(html, report); }},
+                {"configuration", "Configuration",
+                 [&report](HtmlWriter& html) { write_suite_configuration(html, report); }}},
+       .css = overview_style() + broken_rule_style() + (suite_rules + 1),
+       .folder = report.folder});
 }
 
 }  // namespace faultline::reports

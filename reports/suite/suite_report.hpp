@@ -46,9 +46,7 @@ struct SuiteProblem {
   std::size_t repeats = 0, recurrences = 0, clean_controls = 0;
   std::size_t runs_alone = 0, failures_alone = 0;  // the repeats, or with --test all of its runs
   std::string sentence = {};
-  const History* history = nullptr;  // null if the run was not read
-  FindingAccount account = {};
-  std::size_t first_drawn_step = 0;
+  FindingAccount account = {};                          // empty if the run was not read
   std::shared_ptr<const RuleViolation> violation = {};  // if the messages show the cause
   std::vector<std::string> consequences = {};           // of that violation, with the harm that it explains
 
@@ -92,6 +90,7 @@ struct SuiteReport {
   std::vector<std::string> warnings = {};  // sentences about the [[known]] tables
   Value marks = {};                        // which a later suite reads as its baseline
   std::optional<Comparison> comparison = {};
+  std::string folder = {};  // the whole path of `directory`, as commands name it
 
   [[nodiscard]] std::size_t count(SuiteState state) const;
   // Null if no test explains the problem, or if the test has not failed.

@@ -11,6 +11,7 @@
 #include "run/experience.hpp"
 #include "run/faults.hpp"
 #include "run/node_state.hpp"
+#include "steps/finding_pictures.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
@@ -161,7 +162,10 @@ std::string render_report_json(const ReportInput& input) {
   }
   json.close();
   write_nodes(json, input);
-  json.key("artefacts").open_list();
+  json.key("pictures").open_list();
+  for (const auto& [cause, picture] : pictures_of_findings(input))
+    json.open_object(true).key("cause").string(cause).key("picture").value(picture_value(picture)).close();
+  json.close().key("artefacts").open_list();
   if (input.run) {
     for (const auto& [name, hash] : input.run->artefacts)
       json.open_object(true).key("file").string(outside(name)).key("sha256").string(outside(hash)).close();

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# rules_test.sh REPORTS_RULES_TEST WEB OUT: writes the pages of broken rules, and checks them in a browser.
+# rules_test.sh REPORTS_RULES_TEST WEB OUT: checks the pages of broken rules, suites and nights in a browser.
 set -euo pipefail
 rules_test=$1 web=$2 out=$3
 [ -e "$web/node_modules/.installed" ] || { echo "skipped: the modules are not installed"; exit 77; }

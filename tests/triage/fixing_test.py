@@ -92,9 +92,9 @@ class Fixing(WithStore):
         self.expect('faultline replay finding', 1, 'lacks bin/env, so the recorded system runs.*recurred in try 1')
         self.expect('echo >>store/bin/env; faultline replay finding --quiet', 3, 'lacks bin/env.* --system')
 
-    def test_a_page_has_the_lanes_the_steps_and_the_rate(self):
+    def test_a_page_has_the_lifelines_the_steps_and_the_rate(self):
         self.bundle_crash()
-        self.assertRegex(self.read('finding/report.html'), r'(?s)a lane for each node.*>paused<.*n1 is paused.*n1 is resumed.*recurred in 30 of 30 runs')
+        self.assertRegex(self.read('finding/report.html'), r'(?s)Steps and messages.*n1 is paused.*>paused<.*n1 is resumed.*recurred in 30 of 30 runs')
         self.assertRegex(self.read('finding/README.md'), r'(?s)1\. n1 is paused.*recurred in 30 of 30 runs')
         for name in ('README.md', 'report.html'):
             self.assertNotIn('What it depends on', self.read(f'finding/{name}'))

@@ -153,6 +153,25 @@ TEST_F(Tally, JUnitHasEveryFindingOfACell) {
   EXPECT_NE(render_campaign_junit(report()).find("tests=\"3\" failures=\"3\""), std::string::npos);
 }
 
+TEST_F(Tally, ANightThatDidNotRunTheTargetDoesNotCountAsFreeOfAFinding) {
+  using enum reports::FindingTrend::Night;
+  add({deposed});
+  const PastCampaign with_deposed = past_of(report());
+  PastCampaign without_findings = with_deposed;
+  without_findings.findings.clear();
+  PastCampaign of_other_target = without_findings;
+  of_other_target.cells = {"other × register × kill"};
+  records_[0].findings = {restarted};
+  const auto trends = finding_trends(report(), {with_deposed, of_other_target, without_findings});
+  ASSERT_EQ(trends.size(), 2U);
+  EXPECT_EQ(trends[0].cause, restarted.cause);
+  EXPECT_EQ(trends[0].nights, (std::vector{not_seen, not_tested, not_seen, seen}));
+  EXPECT_EQ(trends[1].cause, deposed.cause);
+  EXPECT_EQ(trends[1].nights, (std::vector{seen, not_tested, not_seen, not_seen}));
+  const std::vector<PastCampaign> many(40, with_deposed);
+  EXPECT_EQ(finding_trends(report(), many).at(0).nights.size(), reports::most_nights_shown);
+}
+
 TEST_F(Tally, AnEarlierCampaignMatchesByCauseAndOneWithoutCausesByClass) {
   add({deposed});
   PastCampaign past = past_from(to_json(past_of(report()))).value();

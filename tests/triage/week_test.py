@@ -29,7 +29,8 @@ class Week(WithStore):
         self.assertEqual(list(monday), BUGS)
         self.assertLessEqual(max(finding['faults'] for finding in monday.values()), 3)
         page = html.unescape(re.sub('<[^>]*>', '', self.read('monday/index.html')))
-        self.assertRegex(page, r'(?s)what happened.*(n1|the leader) is paused.*Failures \(3\)')
+        self.assertRegex(page, r'(?s)More findings.*What this hunt tested')
+        self.assertRegex(page, '(n1|the leader) is paused')
 
         table, = (one for one in re.findall(r'(?s)\[\[known\]\].*?why = ""', page) if 'KeyError' in one)
         self.write('known.toml', table.replace('YYYY-MM-DD', '2999-01-01').replace('""', '"filed"'))
@@ -38,7 +39,7 @@ class Week(WithStore):
         self.assertIn('"new": 0', self.said)
 
         lease = monday[BUGS[0]]
-        self.assertIn(lease['repro'], page)
+        self.assertIn(lease['repro'].replace(f'{self.folder.resolve()}/monday', 'monday'), page)
         self.expect(lease['repro'], 1, '✗ recurred')
         self.fix('TRUSTS_ITS_LEASE')
         self.expect(lease['repro'], 0, r'✓ gone: .* before, in 0 of \d+ now')

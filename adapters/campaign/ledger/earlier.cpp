@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <span>
 
 #include "history/raft/raft_rules.hpp"
 
@@ -39,6 +40,18 @@ std::size_t runs_that_missed(const PastFinding& past, const CampaignReport& repo
       runs += cell.valid + cell.violated + cell.known;
   }
   return runs;
+}
+
+reports::FindingTrend::Night night_of(const PastCampaign& night, const CampaignFinding& finding) {
+  using enum reports::FindingTrend::Night;
+  const auto same =
+      std::ranges::find_if(night.findings, [&](const PastFinding& past) { return is_same(past, finding); });
+  if (same != night.findings.end()) return same->known ? accepted : seen;
+  // A failure of the nodes may come with any workload.
+  const std::string row = finding.target + " × " + (finding.is_of_nodes ? "" : finding.workload + " × ");
+  const bool has_run =
+      std::ranges::any_of(night.cells, [&row](const std::string& cell) { return cell.starts_with(row); });
+  return has_run && night.counts.runs > night.counts.broken + night.counts.unknown ? not_seen : not_tested;
 }
 
 }  // namespace
@@ -172,6 +185,35 @@ void compare(CampaignReport& report, const std::vector<PastCampaign>& earlier) {
   }
   const std::size_t first = earlier.size() > most_remembered ? earlier.size() - most_remembered : 0;
   for (std::size_t n = first; n < earlier.size(); ++n) report.nights.push_back(earlier[n].counts);
+}
+
+std::vector<reports::FindingTrend> finding_trends(const CampaignReport& report,
+                                                  const std::vector<PastCampaign>& earlier) {
+  using enum reports::FindingTrend::Night;
+  if (earlier.empty()) return {};
+  const auto nights = std::span(earlier).last(std::min(earlier.size(), reports::most_nights_shown - 1));
+  std::vector<reports::FindingTrend> trends;
+  const auto add_trend = [&](const CampaignFinding& finding, reports::FindingTrend::Night tonight) {
+    trends.push_back({finding.id, finding.anomaly, finding.cause, finding.target});
+    for (const PastCampaign& night : nights) trends.back().nights.push_back(night_of(night, finding));
+    trends.back().nights.push_back(tonight);
+  };
+  std::vector<CampaignFinding> listed = report.findings;
+  for (const CampaignFinding& finding : listed)
+    add_trend(finding, finding.state == FindingState::known ? accepted : seen);
+  for (auto night = nights.rbegin(); night != nights.rend(); ++night) {
+    for (const PastFinding& past : night->findings) {
+      if (std::ranges::any_of(listed, [&past](const CampaignFinding& one) { return is_same(past, one); })) continue;
+      listed.push_back({.id = past.id,
+                        .target = past.target,
+                        .workload = past.workload,
+                        .anomaly = past.anomaly,
+                        .cause = past.cause,
+                        .classes = {past.anomaly}});
+      add_trend(listed.back(), runs_that_missed(past, report) > 0 ? not_seen : not_tested);
+    }
+  }
+  return trends;
 }
 
 }  // namespace faultline::campaign

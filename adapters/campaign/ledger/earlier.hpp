@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "adapters/campaign/ledger/marks/marks.hpp"
+#include "reports/campaign/campaign_page.hpp"
 
 namespace faultline::campaign {
 
@@ -43,5 +44,9 @@ Baseline baseline_of(const std::vector<PastCampaign>& earlier);
 
 // Marks what is new or seen before, adds the trend and what was not seen again. `earlier` is oldest first and all of this campaign.
 void compare(CampaignReport& report, const std::vector<PastCampaign>& earlier);
+
+// Tonight's findings over the nights that its page shows, and then those of these nights that tonight lacks.
+std::vector<reports::FindingTrend> finding_trends(const CampaignReport& report,
+                                                  const std::vector<PastCampaign>& earlier);
 
 }  // namespace faultline::campaign

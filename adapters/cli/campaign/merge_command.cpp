@@ -16,6 +16,7 @@
 #include "commands.hpp"
 #include "options/units.hpp"
 #include "print.hpp"
+#include "recorded/renew_reports.hpp"
 #include "suite/suite_directory.hpp"
 
 namespace faultline::cli {
@@ -141,7 +142,11 @@ int merge_command(const Settings& settings, Console& console) {
       .out = out,
       .history = settings.given("history") ? settings.text("history") : matrix.value().history,
       .shard = {},
-      .stopped = {}};
+      .stopped = {},
+      .renew_run = [&console](const fs::path& run) {
+        if (const auto renewed = renew_reports(run); !renewed)
+          console.note("its page keeps its old form: " + renewed.error().to_string());
+      }};
   const auto report = matrix.value().hunt
                           ? merge_shards_of_hunt(matrix.value(), toml, settings.arguments(), pages, console)
                           : merge_matrices(matrix.value(), toml, settings.arguments(), pages, console);

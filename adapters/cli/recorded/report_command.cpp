@@ -4,12 +4,35 @@
 #include "check/judge.hpp"
 #include "commands.hpp"
 #include "history/base/phrases.hpp"
+#include "renew_reports.hpp"
 #include "reproduce/conversion.hpp"
 #include "run/configure.hpp"
 #include "sim/repeat.hpp"
 #include "sim/simulated.hpp"
 
 namespace faultline::cli {
+namespace {
+
+Result<runner::FinishedRun> conclude_again(const RunDirectory& directory, const Settings& of_run, Console& console) {
+  // The pages of a bundle stay about its finding.
+  const auto saved = triage::read_finding_file(directory.file(triage::finding_file), read_run_options);
+  runner::Presentation presentation;
+  if (saved) presentation = {.focus = saved.value().findings.front().cause, .trials = saved.value().trials()};
+  return runner::conclude_recorded(recorded_config(of_run), directory, console, {}, presentation);
+}
+
+}  // namespace
+
+Result<void> renew_reports(const std::filesystem::path& run) {
+  const auto directory = RunDirectory::open(run);
+  if (!directory) return directory.error();
+  if (is_simulated(directory.value())) return {};
+  const auto of_run = Settings::from_file(*find_verb("run"), directory.value().file("run.toml").string());
+  if (!of_run) return of_run.error();
+  Console quiet(Settings::parse(*find_verb("suite"), {"--quiet"}).value());
+  const auto finished = conclude_again(directory.value(), of_run.value(), quiet);
+  return finished ? Result<void>() : finished.error();
+}
 
 int report_command(const Settings& settings, Console& console) {
   auto directory = RunDirectory::open(settings.arguments()[0]);
@@ -20,12 +43,7 @@ int report_command(const Settings& settings, Console& console) {
   for (const char* name : {"check-time-limit", "memory-limit", "threads"}) {
     if (settings.given(name)) run_settings.value().set(name, settings.text(name));
   }
-  // The pages of a bundle stay about its finding.
-  const auto saved = triage::read_finding_file(directory.value().file(triage::finding_file), read_run_options);
-  runner::Presentation presentation;
-  if (saved) presentation = {.focus = saved.value().findings.front().cause, .trials = saved.value().trials()};
-  const auto run =
-      runner::conclude_recorded(recorded_config(run_settings.value()), directory.value(), console, {}, presentation);
+  const auto run = conclude_again(directory.value(), run_settings.value(), console);
   if (!run) return fail(run.error(), console);
   const std::vector<std::string>& steps = run.value().report.story;
   if (!console.json() && !steps.empty()) console.result(join(steps, "\n") + "\n");

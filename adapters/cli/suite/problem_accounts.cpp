@@ -4,7 +4,6 @@
 
 #include "adapters/campaign/suite/suite_planner.hpp"
 #include "adapters/platform/spelling.hpp"
-#include "adapters/runner/account/messages.hpp"
 #include "adapters/triage/finding_file.hpp"
 #include "check/judge.hpp"
 #include "reproduce/conversion.hpp"
@@ -41,17 +40,11 @@ Result<runner::FinishedRun> reopen_run(const fs::path& path, const reports::Suit
   return runner::conclude_recorded(recorded_config(settings.value()), directory.value(), quiet, {}, presentation);
 }
 
-void add_steps(reports::SuiteProblem& failure, const runner::FinishedRun& run, const fs::path& directory) {
-  constexpr std::size_t most_drawn = 24;
-  const std::vector<FindingAccount::Step>& steps = run.report.account.steps;
-  if (failure.violation && !run.outcome.findings.empty())
-    failure.consequences = run.outcome.findings.front().consequences;
-  if (steps.empty()) return;
+void add_steps(reports::SuiteProblem& failure, const runner::FinishedRun& run) {
+  if (run.outcome.findings.empty()) return;
+  if (failure.violation) failure.consequences = run.outcome.findings.front().consequences;
   failure.sentence = run.outcome.findings.front().sentence;
-  failure.history = run.history.get();
-  failure.account.steps = steps;
-  failure.first_drawn_step = steps.size() - std::min(steps.size(), most_drawn);
-  failure.account.messages = runner::messages_around(directory, failure.account, failure.first_drawn_step);
+  failure.account = run.report.account;
 }
 
 }  // namespace
@@ -68,7 +61,7 @@ void ProblemAccounts::complete(reports::SuiteProblem& problem, const reports::Su
     if (!saved) console_.error(saved.error().to_string());
     if (run) runs_.emplace(key, std::move(run).value());
   }
-  if (runs_.contains(key)) add_steps(problem, runs_.at(key), directory);
+  if (runs_.contains(key)) add_steps(problem, runs_.at(key));
 }
 
 }  // namespace faultline::cli

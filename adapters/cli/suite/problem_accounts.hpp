@@ -11,7 +11,6 @@ class ProblemAccounts {
  public:
   explicit ProblemAccounts(Console& console) : console_(console) {}
 
-  // The problem then points to a history that lives as long as this.
   void complete(reports::SuiteProblem& problem, const reports::SuiteReport& report);
 
  private:

@@ -58,6 +58,8 @@ Result<fs::path> make_suite_directory(const fs::path& directory) {
 
 int report_suite(reports::SuiteReport report, ProblemAccounts& accounts, const Settings& settings, Console& console) {
   const fs::path out = report.directory;
+  std::error_code ignored;
+  report.folder = fs::weakly_canonical(fs::absolute(out, ignored), ignored).string();
   for (reports::SuiteProblem& problem : report.problems) accounts.complete(problem, report);
   if (const auto linked = campaign::link_reports_to_index(out); !linked) console.error(linked.error().to_string());
   for (const auto& [name, render] :

@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <map>
 
+#include "differing_key.hpp"
 #include "fault_steps.hpp"
 #include "history/base/phrases.hpp"
 #include "nemesis/episodes/situations.hpp"
@@ -21,6 +22,23 @@
 
 namespace faultline::runner {
 namespace {
+
+// What the picture says on the lifelines of the finding's nodes.
+std::string label_of_finding(const Finding& finding) {
+  static const std::map<std::string_view, std::string_view> labels{{"crashed", "crashes"},
+                                                                   {"no-restart", "does not start"},
+                                                                   {"logged", "fatal error"},
+                                                                   {"stalled", "does not serve"},
+                                                                   {"no-failover", "no write"},
+                                                                   {"asserted", "assertion fails"},
+                                                                   {"invariant", "contradicts Raft"},
+                                                                   {"broken-rule", "breaks the rule"}};
+  if (finding.detector == "diverged") return finding.signature == "never caught up" ? "stays behind" : "differs";
+  if (labels.contains(finding.detector)) return std::string(labels.at(finding.detector));
+  std::string words = finding.detector;
+  std::ranges::replace(words, '-', ' ');
+  return words;
+}
 
 class AccountWriter {
  public:
@@ -49,7 +67,9 @@ class AccountWriter {
     std::ranges::stable_sort(steps_, {}, &Told::time);
     std::string sentence = finding.sentence;
     if (sentence.ends_with('.')) sentence.pop_back();
-    steps_.push_back({end_, blamed, finding.detector, std::move(sentence)});
+    const auto key = differing_key(history_, finding);
+    steps_.push_back(
+        {end_, key ? key->nodes : blamed, key ? key->label : label_of_finding(finding), std::move(sentence)});
     FindingAccount account{.steps = std::move(steps_), .episode = episode.text};
     if (test) account.clues = {test->about};
     return account;
@@ -121,7 +141,8 @@ class AccountWriter {
     for (const SystemEvent& sample : samples_) {
       if (std::exchange(leads[sample.nodes], sample.status.leads()) || !sample.status.leads()) continue;
       const std::string term = sample.status.term ? fmt::format(" in term {}", *sample.status.term) : "";
-      add({sample.time, sample.nodes, "leads", join(sample.nodes, ", ") + " is leader" + term});
+      const std::string label = sample.status.term ? fmt::format("leader, term {}", *sample.status.term) : "leader";
+      add({sample.time, sample.nodes, label, join(sample.nodes, ", ") + " is leader" + term});
     }
     std::int64_t term = 0;
     for (EventIndex event = 0; event < history_.size() && leads.empty(); ++event) {

@@ -5,11 +5,45 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 #include "nemesis/episodes/situations.hpp"
 #include "nemesis/suite/catalogue.hpp"
 
 namespace faultline::runner {
+namespace {
+
+// A test records its steps only as sentences. Those about one node are shown on its lifeline too.
+FindingAccount::Step step_of_test(Instant time, std::string text) {
+  struct Phrase {
+    std::string_view words, label;
+    bool has_number = false;  // It follows the words, and ends the label.
+  };
+  constexpr auto phrases = std::to_array<Phrase>({{" leads term ", "leader, term ", true},
+                                                  {" wins term ", "leader, term ", true},
+                                                  {" catches up to index ", "at index ", true},
+                                                  {" is cut off", "cut off"},
+                                                  {" is killed", "killed"},
+                                                  {" is paused", "paused"},
+                                                  {" loses power", "power loss"},
+                                                  {" is started", "started"},
+                                                  {" runs again", "runs again"},
+                                                  {" takes a snapshot", "snapshot"}});
+  const std::string subject = text.substr(0, text.find(' '));
+  const std::string_view rest = std::string_view(text).substr(subject.size());
+  if (rest.starts_with(" commits ") && rest.ends_with(", and takes a snapshot"))
+    return {time, {subject}, "snapshot", std::move(text)};
+  for (const Phrase& phrase : phrases) {
+    if (!rest.starts_with(phrase.words)) continue;
+    const std::string_view after = rest.substr(phrase.words.size());
+    const std::string_view number = phrase.has_number ? after.substr(0, after.find_first_not_of("0123456789")) : "";
+    std::string label = fmt::format("{}{}", phrase.label, number);
+    return {time, {subject}, std::move(label), std::move(text)};
+  }
+  return {time, {}, "", std::move(text)};
+}
+
+}  // namespace
 
 std::optional<PlayedTest> last_test_before(const History& history, Instant end) {
   std::vector<composed::EpisodeRecord> records = composed::episode_records(history);
@@ -23,7 +57,7 @@ std::optional<PlayedTest> last_test_before(const History& history, Instant end) 
   PlayedTest played;
   for (auto [time, text] : records.back().test_steps) {
     if (text.ends_with('.')) text.pop_back();
-    if (time <= end) played.steps.push_back({time, {}, "", std::move(text)});
+    if (time <= end) played.steps.push_back(step_of_test(time, std::move(text)));
   }
   if (!episode.walk.empty()) {
     played.about = {"The walk",

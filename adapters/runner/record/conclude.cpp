@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "account/clues.hpp"
+#include "account/differing_key.hpp"
 #include "account/messages.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
@@ -198,6 +199,7 @@ FinishedRun conclude_run(const RunConfig& config, const RunDirectory& directory,
   const auto schedule = to_json(to_value(schedule_to_repeat(*history, config.seed))) + "\n";
   keep_or_tell(write_file(directory.file("schedule.json"), schedule), input, console);
   input.observed = observed_findings(*history, analyses_of(config.workload, config.check.consistency));
+  name_differing_keys(*history, input.observed);
   if (!broke) add_fault_evidence(config, input);
   if (!broke) write_unchecked(directory, input, console);
   if (is_abandoned) input.ending = Ending::interrupted;

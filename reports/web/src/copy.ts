@@ -13,6 +13,8 @@ function relocated(command: string): string {
   const written = document.querySelector('main')?.dataset['folder'];
   const folder = /^(.*)\/(report|index)\.html$/.exec(location.pathname)?.[1];
   if (location.protocol !== 'file:' || !written || !folder) return command;
+  // A path from the user's checkout is shorter, and right as long as the page is where it was written.
+  if (document.getElementById('written-in')?.textContent === decodeURIComponent(folder)) return command;
   const inQuotes = (path: string): string => path.replaceAll("'", "'\\''");
   const here = inQuotes(decodeURIComponent(folder));
   const word = /^[\w./:=,+@%-]+$/.test(here) ? here : `'${here}'`;

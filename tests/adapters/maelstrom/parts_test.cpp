@@ -148,7 +148,7 @@ TEST(Figures, AnElementIsStableAfterTheLastReadWithoutIt) {
   EXPECT_EQ(stable_latencies(history), (std::vector<Duration>{0s, 4s}));
 }
 
-TEST(MessageLog, ItKeepsBothEndsOfALongRunAndThePageGetsOneMessageOfEachKind) {
+TEST(MessageLog, ItKeepsBothEndsOfALongRunAndThePageGetsThoseBeforeItsFinding) {
   namespace fs = std::filesystem;
   using Fate = live::MessageLog::Fate;
   const fs::path directory = fs::temp_directory_path() / ("faultline-messages-" + std::to_string(::getpid()));
@@ -167,7 +167,9 @@ TEST(MessageLog, ItKeepsBothEndsOfALongRunAndThePageGetsOneMessageOfEachKind) {
   for (const auto& message :
        runner::messages_around(directory, {.steps = {{.time = Instant()}, {.time = Instant(999min + 30s)}}}))
     bodies.push_back(message.body);
-  EXPECT_EQ(bodies, (std::vector<std::string>{"\"2", "\"999"}));
+  ASSERT_GE(bodies.size(), 4U);
+  EXPECT_EQ((std::vector{bodies[0], bodies[1], bodies[bodies.size() - 2], bodies.back()}),
+            (std::vector<std::string>{"\"1", "\"2", "\"998", "\"999"}));
   fs::remove_all(directory);
 }
 

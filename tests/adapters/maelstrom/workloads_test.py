@@ -22,7 +22,7 @@ class Workloads(AsAUser):
         self.tells_apart('echo', 'wrong-echo', '--time-limit 1')
         self.assertIn('0.00 between servers', self.passed)
         self.sh('rm runs/latest/report.html; faultline report runs/latest', 1)
-        self.assertRegex(self.read('runs/latest/report.html'), r'class="message"><title>[^<]* → clients [^<]*echo_ok[^<]*&lt;b&gt;wrong')
+        self.assertRegex(self.read('runs/latest/report.html'), r'<bdi>[^<]* → clients [^<]*echo_ok[^<]*&lt;b&gt;wrong')
 
     def test_unique_ids(self) -> None:
         self.tells_apart('unique-ids', 'duplicate', f'--availability total {PARTITIONS}')

@@ -125,7 +125,6 @@ std::string suite_page(const RuleViolation& violation, const std::string& id = "
                       .repeats = 3,
                       .recurrences = 3,
                       .sentence = violation.sentence,
-                      .history = &run.history,
                       .account = {.steps = {{Instant(), {"n2"}, "cut", "n2 was cut off"},
                                             {run.history.time(3), {"n1"}, "commit", "n1 committed"}}},
                       .violation = std::make_shared<const RuleViolation>(violation)}};
@@ -166,8 +165,8 @@ bool contains(const std::string& text, std::string_view part) { return text.find
 TEST(BrokenRule, LeadsThePageAndLinksToTheAnomaly) {
   const markup::Document page = parsed(run_page(figure_8()));
   EXPECT_EQ(texts(page, "h1"), Texts{"✗ " + std::string(info_of(RaftRule::commit_of_its_term).failure)});
-  EXPECT_EQ(texts(page, "h2").at(0), "Messages");
-  EXPECT_EQ(page.all("a").at(0)->attributes.at("href"), "#others");
+  EXPECT_EQ(texts(page, "p", "step-text").back(), "4 n1 commits an entry of term 2");
+  EXPECT_TRUE(contains(run_page(figure_8()), R"(<a href="#others">See the history</a>)"));
   EXPECT_NE(page.by_id("others"), nullptr);
 }
 
@@ -186,10 +185,11 @@ TEST(BrokenRule, EveryFormatHasTheTitleTheAdviceTheMessageAndTheCaveat) {
   }
 }
 
-TEST(BrokenRule, PicturesMarkTheLeaderTheEntriesAndTheCommitIndex) {
+TEST(BrokenRule, PicturesMarkTheWrongMessageTheEntriesAndTheCommitIndex) {
   const markup::Document page = picture(figure_8());
-  EXPECT_EQ(texts(page, "b"), (Texts{"n2", "n1", "n3"}));
-  EXPECT_EQ(texts(page, "i", "leads").size(), 3U);
+  EXPECT_EQ(texts(page, "div", "step-names"), Texts{"n1 n2 n3 "});
+  EXPECT_EQ(texts(page, "div", "step-row step-message first-0 last-2 step-wrong"),
+            Texts{"n1 to n3, wrongly: Append 7 of term 4, commit 6"});
   EXPECT_EQ(texts(page, "td", "entry committed").size(), 5U + 3 + 3);
   EXPECT_EQ(texts(page, "strong"), (Texts{"2", "2", R"("Commit":6)"}));
 }
@@ -215,7 +215,7 @@ TEST(BrokenRule, EmptyPartsAreLeftOut) {
 TEST(BrokenRule, InconsistentPartsAreBounded) {
   using Limits = std::numeric_limits<std::int64_t>;
   RuleViolation violation{.rule = "one-vote", .node = "n0", .rows = {{"", "", ""}, {"", "n1", ""}, {"n1", "n1", ""}}};
-  EXPECT_EQ(texts(picture(violation), "p"), Texts{"2 rows could not be drawn."});
+  EXPECT_EQ(texts(picture(violation), "figcaption"), Texts{"3 rows could not be drawn."});
   for (int i = 0; i < 100; ++i) {
     violation.rows.push_back({"n" + std::to_string(i), "n1", "vote"});
     violation.logs.push_back({"n0", "", std::vector<std::int64_t>(100, -i), Limits::max()});
@@ -224,7 +224,7 @@ TEST(BrokenRule, InconsistentPartsAreBounded) {
     violation.first_index = index;
     violation.marked = {index, 0};
     const markup::Document page = picture(violation);
-    EXPECT_EQ(page.all("b").size(), 10U);
+    EXPECT_EQ(page.all("i").size(), 10 * texts(page, "div", "step-rows").size());
     EXPECT_LT(page.elements.size(), 1000U);
   }
 }
@@ -245,9 +245,9 @@ TEST(BrokenRule, HostileTextStaysText) {
 TEST(BrokenRule, TheSuiteShowsItWithOrWithoutATestAndPrintsItsNotes) {
   for (const char* id : {"figure-8", "finding-1f"}) {
     const markup::Document page = parsed(suite_page(figure_8(), id));
-    EXPECT_EQ(texts(page, "h3").size(), 4U);
-    EXPECT_EQ(texts(page, "span", "note"), Texts{"Alone, it recurred in 3 of 3 runs."});
-    EXPECT_TRUE(contains(texts(page, "details").at(0), "n2 was cut off"));
+    EXPECT_EQ(texts(page, "h3").size(), 3U);
+    EXPECT_TRUE(contains(page.by_id(id)->text, "recurred in 3 of 3 runs."));
+    EXPECT_TRUE(contains(texts(page, "details").at(1), "n2 was cut off"));
     EXPECT_EQ(texts(page, "pre").back(), "[messages]\nterm = \"<Term>\"\n");
   }
 }

@@ -1,0 +1,55 @@
+#include "stored_pictures.hpp"
+
+#include <faultline/formats.hpp>
+
+#include <algorithm>
+
+#include "adapters/platform/read_file.hpp"
+#include "reports/campaign/campaign_parts.hpp"
+
+namespace faultline::campaign {
+namespace {
+
+namespace fs = std::filesystem;
+
+Value run_report_in(const fs::path& run) {
+  const auto text = read_file(run / "report.json");
+  const auto parsed = text ? parse_json(text.value()) : text.error();
+  return parsed ? parsed.value() : Value();
+}
+
+// The path was read from a file, and a renewal writes to it.
+bool stays_inside(const fs::path& page) {
+  return page.is_relative() && page.has_parent_path() && std::ranges::count(page, "..") == 0;
+}
+
+// Where no cause is known, a run reports the class as the cause.
+bool is_picture_of(const Value& entry, const CampaignFinding& finding) {
+  return entry.get("cause") == Value(finding.cause.empty() ? finding.anomaly : finding.cause);
+}
+
+}  // namespace
+
+std::map<std::string, reports::StepPicture> stored_pictures(const CampaignReport& report, const fs::path& directory,
+                                                            const RenewRun& renew) {
+  std::map<std::string, reports::StepPicture> pictures;
+  std::vector<const CampaignFinding*> findings = reports::findings_in_order(report);
+  findings.resize(std::min(findings.size(), reports::most_findings_pictured));
+  for (const CampaignFinding* finding : findings) {
+    if (!stays_inside(finding->page)) continue;
+    const fs::path run = (directory / finding->page).parent_path();
+    Value stored = run_report_in(run);
+    if (renew && stored.is_map() && stored.get("pictures").is_null()) {
+      renew(run);
+      stored = run_report_in(run);
+    }
+    if (!stored.get("pictures").is_list()) continue;
+    for (const Value& entry : stored.get("pictures").as_list()) {
+      reports::StepPicture picture = reports::stored_picture(entry.get("picture"));
+      if (is_picture_of(entry, *finding) && !picture.steps.empty()) pictures.emplace(finding->id, std::move(picture));
+    }
+  }
+  return pictures;
+}
+
+}  // namespace faultline::campaign
