@@ -272,7 +272,7 @@ Property suite_property(const SuiteReport& report) {
     property.evidence = report.counts_text();
   } else {
     const std::string rest = passed < applying ? fmt::format("{} of", applying - passed) : "parts of";
-    property.lack = fmt::format("{} the suite's {}; {} passed{}, and `faultline suite` plays them all", rest,
+    property.lack = fmt::format("{} {} from the suite; {} passed{}, and `faultline suite` plays them all", rest,
                                 counted(applying, "test"), passed, in_part_text(report));
   }
   // The test is there only if the user has named a next version.

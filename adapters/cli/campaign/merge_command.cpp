@@ -17,6 +17,7 @@
 #include "options/units.hpp"
 #include "print.hpp"
 #include "recorded/renew_reports.hpp"
+#include "reports/words.hpp"
 #include "suite/suite_directory.hpp"
 
 namespace faultline::cli {
@@ -112,7 +113,8 @@ Result<CampaignReport> merge_matrices(const campaign::Matrix& matrix, const std:
   const auto placed = in_order(matrix, parts.value());
   if (!placed) return placed.error();
   if (auto prepared = prepare_merged(pages.out, matrix, toml); !prepared) return prepared.error();
-  console.phase("merge", fmt::format("{} runs from {} directories", placed.value().size(), parts.value().size()));
+  console.phase("merge", reports::counted(placed.value().size(), "run") + " from " +
+                             reports::counted(parts.value().size(), "directory", "directories"));
   for (const auto& written : {copy_kept(matrix, parts.value(), placed.value(), pages.out),
                               write_results(matrix, parts.value(), placed.value(), pages.out)}) {
     if (!written) return written.error();
