@@ -135,9 +135,11 @@ std::vector<MarkedLine> old_finding_lines(const CampaignReport& report) {
   lines.reserve(titles_by_issue.size());
   for (const auto& [issue, titles] : titles_by_issue)
     lines.push_back({"✗", fmt::format("{} ({})", join(titles, ". "), issue), titles.size()});
-  for (const CampaignFinding* finding : findings_in(report, FindingGroup::accepted))
-    lines.push_back(
-        {"–", fmt::format("Known: {} (accepted until {})", finding_title(*finding), outside(finding->until))});
+  for (const CampaignFinding* finding : findings_in(report, FindingGroup::accepted)) {
+    const MatchedIssue issue = matched_issue(*finding);
+    const std::string note = issue.name.empty() ? "accepted until " + finding->until : issue.name + ", " + issue.fix;
+    lines.push_back({"–", fmt::format("Known: {} ({})", finding_title(*finding), outside(note))});
+  }
   return lines;
 }
 
@@ -166,6 +168,9 @@ std::vector<MarkedLine> limit_lines(const CampaignReport& report, const std::vec
   if (report.hunt) add_coverage_lines(lines, *report.hunt, checks);
   add_goal_lines(lines, checks, /*are_required=*/false);
   add_check_lines(lines, checks, /*are_required=*/false);
+  // Such a failure of a node can hide a bug.
+  for (const std::string& failure : campaign_excuses(report))
+    lines.push_back({"–", "not counted as a finding: " + failure});
   return lines;
 }
 

@@ -59,14 +59,21 @@ std::string findings_within(const CampaignReport& report, std::size_t rows, cons
   return text;
 }
 
-std::string check_rows(const std::vector<Property>& checks, const TerminalStyle& style) {
-  std::vector<std::string> parts;
-  if (!style.verbose) {
-    for (const MarkedLine& count : check_counts(checks))
-      parts.push_back(painted_mark(count.glyph, style) + " " + count.text);
-    return join(parts, "   ") + "\n";
+// What was not tested has lines of its own.
+std::string evidence_rows(std::vector<Property> checks) {
+  std::erase_if(checks, [](const Property& check) { return check.state() == Property::State::not_tested; });
+  for (Property& check : checks) {
+    check.gaps.clear();
+    check.excused.clear();
   }
   return properties_for_terminal(checks);
+}
+
+std::string check_rows(const std::vector<Property>& checks, const TerminalStyle& style) {
+  std::vector<std::string> parts;
+  for (const MarkedLine& count : check_counts(checks))
+    parts.push_back(painted_mark(count.glyph, style) + " " + count.text);
+  return join(parts, "   ") + "\n" + (style.verbose ? evidence_rows(checks) : "");
 }
 
 std::string closing_rows(const CampaignReport& report, const std::string& page, const TerminalStyle& style) {

@@ -270,6 +270,8 @@ Property suite_property(const SuiteReport& report) {
   } else if (report.why_undecided().empty()) {
     property.count = passed;
     property.evidence = report.counts_text();
+  } else if (passed == 0) {
+    property.lack = counted(applying, "test") + " from the suite; `faultline suite` plays them all";
   } else {
     const std::string rest = passed < applying ? fmt::format("{} of", applying - passed) : "parts of";
     property.lack = fmt::format("{} {} from the suite; {} passed{}, and `faultline suite` plays them all", rest,

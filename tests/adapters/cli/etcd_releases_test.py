@@ -164,6 +164,6 @@ class Pinned(AsAUser):
     def test_real_known_bug_is_named_and_accepted_by_the_shipped_list(self):
         pins = '--workload mvcc --mvcc kubernetes=off,old-ranges-in-writes=on,compaction=100ms,compact-newest=on,lull=off,defragmentation=off,progress=off'
         hunt = f'faultline hunt --target etcd --binary {self.member("3.6.17")} {pins} --nemesis pause --nodes 3 --seed 1 --parallel 2 --budget 10s'
-        self.expect(f'{hunt} --known etcd', None, 'known .*Matches etcd issue #18667, fixed in 3.7.0')
+        self.expect(f'{hunt} --known etcd', None, 'Known: .*etcd issue #18667, fixed in 3.7.0')
         self.assertIn(self.code, (0, 2), self.said)
         self.sound_run('3.7.4', f'{pins} --nemesis none', 4, lambda run: run['exercised']['compactions'])

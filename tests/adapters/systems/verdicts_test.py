@@ -172,7 +172,7 @@ class Verdicts(AsAUser):
         self.assertGreater(len(outcomes), 2)
 
     def test_slow_a_hunt_tallies_excuses_and_keeps_a_run_of_each(self):
-        self.expect(f'{HUNT} --nemesis pause --budget 2s --parallel 1 --set flaw=first-join-fails', None, 'excused: panic: the founder is busy')
+        self.expect(f'{HUNT} --nemesis pause --budget 2s --parallel 1 --set flaw=first-join-fails', None, 'not counted as a finding: panic: the founder is busy')
         [excused] = json.loads(self.read('hunt/campaign.json'))['excused']
         self.assertEqual(excused['runs'], 1)
         self.assertIn('the founder is busy', self.read(f'hunt/{excused["example"]}/nodes/n2/daemon.log'))
