@@ -14,6 +14,8 @@ std::vector<Property> run_properties(const ReportInput& input);
 // The properties that make a result without findings unknown, of any input. It does not read the operations.
 std::vector<Property> undecided_properties(const ReportInput& input);
 
+inline constexpr std::string_view not_tested_label = "not tested: ", excused_label = "not a finding: ";
+
 struct PropertyMark {
   std::string_view glyph, tone;
 };
