@@ -9,6 +9,7 @@
 
 #include "finding_title.hpp"
 #include "history/base/phrases.hpp"
+#include "properties/property_list.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {
@@ -152,7 +153,7 @@ std::vector<MarkedLine> check_counts(const std::vector<Property>& checks) {
     const std::string amount = counts.empty() ? counted(number, "check") : grouped(number);
     if (number > 0) counts.push_back({glyph, fmt::format("{} {}", amount, words)});
   };
-  add("✓", count(Property::State::held), "held");
+  add("✓", count(Property::State::held), "passed");
   add("✗", count(Property::State::broken), "failed");
   add("–", count(Property::State::not_tested), "not tested");
   return counts;
@@ -170,7 +171,7 @@ std::vector<MarkedLine> limit_lines(const CampaignReport& report, const std::vec
   add_check_lines(lines, checks, /*are_required=*/false);
   // Such a failure of a node can hide a bug.
   for (const std::string& failure : campaign_excuses(report))
-    lines.push_back({"–", "not counted as a finding: " + failure});
+    lines.push_back({"–", std::string(excused_label) + failure});
   return lines;
 }
 

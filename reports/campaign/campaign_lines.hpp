@@ -21,7 +21,7 @@ std::vector<std::string> account_lines(const CampaignReport& report, const Campa
 // The findings that match a known issue of the release, with a line for each issue, and then the accepted ones.
 std::vector<MarkedLine> old_finding_lines(const CampaignReport& report);
 
-// "9 checks held", "2 failed", "3 not tested"
+// "9 checks passed", "2 failed", "3 not tested"
 std::vector<MarkedLine> check_counts(const std::vector<Property>& checks);
 // What broke or was not tested, with its reason. Those that decide the verdict come first.
 std::vector<MarkedLine> limit_lines(const CampaignReport& report, const std::vector<Property>& checks);
