@@ -241,7 +241,7 @@ Schedule repeated(const Schedule& schedule, std::size_t rounds) {
 
 std::string schedule_text(const Schedule& schedule) {
   if (const std::size_t count = schedule.episodes.size(); count > 0)
-    return (count == 1 ? "" : fmt::format("{} episodes; in the last, ", count)) +
+    return (count == 1 ? "" : fmt::format("{} sequences; in the last, ", count)) +
            composed::episode_sentence(schedule.episodes.back());
   constexpr std::size_t most = 4;
   std::span<const Decision> shown = schedule.decisions;
