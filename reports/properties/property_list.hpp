@@ -4,7 +4,6 @@
 #include <faultline/campaign_report.hpp>
 #include <faultline/report.hpp>
 
-#include "html/html_writer.hpp"
 #include "json_writer.hpp"
 
 namespace faultline::reports {
@@ -16,6 +15,11 @@ std::vector<Property> run_properties(const ReportInput& input);
 std::vector<Property> undecided_properties(const ReportInput& input);
 
 inline constexpr std::string_view not_tested_label = "not tested: ", excused_label = "not a finding: ";
+
+struct PropertyMark {
+  std::string_view glyph, tone;
+};
+PropertyMark mark_of(const Property& property);
 // What stands beside its claim, line by line: the findings, the evidence, what was not tested, and what was excused.
 std::vector<std::string> property_details(const Property& property);
 
@@ -23,7 +27,6 @@ std::string properties_for_terminal(const std::vector<Property>& properties);
 std::string properties_for_markdown(const std::vector<Property>& properties);
 // One <property> element for each. A test case would make a property that is not offered look like a skipped test.
 std::string properties_for_junit(const std::vector<Property>& properties);
-void write_properties(HtmlWriter& html, const std::vector<Property>& properties);
 void write_properties(JsonWriter& json, const std::vector<Property>& properties);
 
 }  // namespace faultline::reports

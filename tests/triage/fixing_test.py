@@ -92,9 +92,9 @@ class Fixing(WithStore):
         self.expect('faultline replay finding', 1, 'lacks bin/env, so the recorded system runs.*recurred in try 1')
         self.expect('echo >>store/bin/env; faultline replay finding --quiet', 3, 'lacks bin/env.* --system')
 
-    def test_a_page_has_the_lanes_the_steps_and_the_rate(self):
+    def test_a_page_has_the_lifelines_the_steps_and_the_rate(self):
         self.bundle_crash()
-        self.assertRegex(self.read('finding/report.html'), r'(?s)a lane for each node.*>paused<.*n1 is paused.*n1 is resumed.*recurred in 30 of 30 runs')
+        self.assertRegex(self.read('finding/report.html'), r'(?s)Steps and messages.*n1 is paused.*>paused<.*n1 is resumed.*recurred in 30 of 30 runs')
         self.assertRegex(self.read('finding/README.md'), r'(?s)1\. n1 is paused.*recurred in 30 of 30 runs')
         for name in ('README.md', 'report.html'):
             self.assertNotIn('What it depends on', self.read(f'finding/{name}'))
@@ -205,6 +205,6 @@ if not os.path.exists('{self.folder}/h/runs') or not any(os.path.exists(run.path
 print('panic: planted', flush=True)
 """)
         self.write('known.toml', 'known = [{ target = "store", class = "logged", until = 2020-01-01, why = "filed" }]')
-        self.expect('faultline hunt --system store --nemesis pause --known known.toml --time-limit 1s --budget 300ms --parallel 1 --out h', 1, r'✗ \w{8} .* \(overdue;')
+        self.expect('faultline hunt --system store --nemesis pause --known known.toml --time-limit 1s --budget 300ms --parallel 1 --out h', 1, r'1 ✗ .* \(overdue\).*It was accepted until')
         self.assertEqual([one['known'] for one in self.json_in('h/hunt.json')['findings'].values()], [False])
         self.sh('grep -r "the first attempt breaks" h/runs/*/1')
