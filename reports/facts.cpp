@@ -210,6 +210,20 @@ std::string scope(const ReportInput& input) {
   return joined(parts, " · ");
 }
 
+std::vector<std::string> subject(const ReportInput& input) {
+  const std::string model = input.verdict && !input.verdict->model.empty() ? input.verdict->model + " model" : "";
+  if (!input.run) return {outside(input.source, 80), outside(model), outside(input.utc)};
+  const RunInfo& run = *input.run;
+  const History& history = *input.history;
+  const Instant end = history.empty() ? no_time : history.time(static_cast<EventIndex>(history.size() - 1));
+  return {target_text(run) + (run.exact_repeat ? ", simulated" : ""),
+          run.nodes > 0 ? counted(run.nodes, "node") : "",
+          run.workload.empty() ? "" : outside(run.workload, 40) + " workload",
+          run.reads.empty() ? "" : outside(run.reads, 40) + " reads",
+          end > Instant() ? to_text(end.time_since_epoch()) : "",
+          outside(input.utc)};
+}
+
 std::string minimality(const Anomaly& anomaly) {
   const std::string what = counted(anomaly.core.size(), "operation");
   if (!anomaly.one_minimal && !is_about_order(anomaly)) return what + " that the proof cites";

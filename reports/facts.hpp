@@ -19,6 +19,8 @@ std::vector<Fact> facts(const ReportInput& input);
 std::vector<Fact> configuration(const ReportInput& input);
 // "1 of 100 keys · register model · etcd 3.4.23 · 3 nodes".
 std::string scope(const ReportInput& input);
+// What a page is about, such as "etcd 3.4.23", "register", "3 nodes" and the date. Some parts may be empty.
+std::vector<std::string> subject(const ReportInput& input);
 // "3 operations; without any one of these, the rest is consistent".
 std::string minimality(const Anomaly& anomaly);
 // Whether the anomaly is that no order of its operations is legal, and not that they break a rule of a weaker model.

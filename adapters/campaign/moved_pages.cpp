@@ -48,7 +48,7 @@ Result<void> link_run(const fs::path& run, const fs::path& index) {
   constexpr std::string_view opening = R"(<nav aria-label="Results">)";
   auto page = read_file(run / "report.html");
   if (!page) return page.error();
-  const std::size_t header = page.value().find(R"(<header class="verdict)");
+  const std::size_t header = page.value().find("<header class=");
   if (header == std::string::npos || page.value().rfind(opening, header) != std::string::npos) return {};
   const std::string link = index.lexically_relative(run).string();
   page.value().insert(header, fmt::format(R"({}<a href="{}">← All results</a></nav>)", opening, link));

@@ -88,7 +88,7 @@ void open_page(HtmlWriter& html, const PageFrame& frame) {
   write_head(html, {frame.title + " · Faultline", frame.tone, style_sheet() + frame.css, frame.script});
   html.open("body", {{"class", "framed"}}).line_break();
   write_page_header(html, frame, tabs);
-  html.open("main", {{"id", "main"}, {"data-folder", outside(frame.folder, 1000)}});
+  html.open("main", {{"data-folder", outside(frame.folder, 1000)}, {"id", "main"}});
   for (WrittenTab& one : tabs) {
     const std::string title_id = one.tab->id + "-title";
     html.open("section", {{"class", "tab"}, {"id", one.tab->id}, {"aria-labelledby", title_id}});

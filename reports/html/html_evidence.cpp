@@ -168,7 +168,6 @@ void write_legend(HtmlWriter& html, const History& history, const Anomaly& anoma
 
 void write_sentence(HtmlWriter& html, const ReportInput& input) {
   const std::string sentence = contradiction(input);
-  html.open("p", {{"class", "sentence"}, {"id", "contradiction"}});
   std::size_t at = 0;
   for (const Mark& mark : marks_of(input, sentence)) {
     html.text(std::string_view(sentence).substr(at, mark.from - at));
@@ -180,7 +179,7 @@ void write_sentence(HtmlWriter& html, const ReportInput& input) {
     }
     at = mark.to;
   }
-  html.text(std::string_view(sentence).substr(at)).close("p").line_break();
+  html.text(std::string_view(sentence).substr(at));
 }
 
 namespace {
@@ -203,6 +202,15 @@ void write_facts(HtmlWriter& html, const ReportInput& input) {
     html.open("div").element("dt", {}, fact.label).value_element("dd", {}, amounts_together(fact.value)).close("div");
   }
   html.close("dl").line_break();
+}
+
+void write_circumstances(HtmlWriter& html, const ReportInput& input) {
+  std::string text;
+  for (const Fact& fact : facts(input)) {
+    const bool is_circumstance = fact.label == "when" || fact.label == "fault" || fact.label == "fault before";
+    if (is_circumstance && fact.value != "none") text += (text.empty() ? "When: " : "; ") + fact.value;
+  }
+  if (!text.empty()) html.value_element("p", {{"class", "when"}}, text + ".");
 }
 
 void write_evidence(HtmlWriter& html, const History& history, const Anomaly& anomaly, std::string_view id,

@@ -5,6 +5,7 @@
 
 #include "html_broken_rule.hpp"
 #include "html_parts.hpp"
+#include "page_commands.hpp"
 #include "pictures/timeline_svg.hpp"
 #include "properties/program_properties.hpp"
 #include "run/experience.hpp"
@@ -73,8 +74,9 @@ std::string link_to_history(const ReportInput& input) {
 void write_leading_rule(HtmlWriter& html, const ReportInput& input) {
   const Finding* finding = leading_node_finding(input);
   if (finding == nullptr || !finding->violation) return;
-  const Command repeat = commands(input).front();
-  write_rule_advice(html, *finding->violation, repeat.line, repeat.note.empty() ? "" : "# " + repeat.note);
+  const PageCommands page = page_commands(input);
+  write_rule_advice(html, *finding->violation);
+  write_commands(html, std::span(page.commands).first(1), page.directory);
   write_rule_evidence(
       html, *finding->violation,
       {.consequences = finding->consequences, .history_link = link_to_history(input), .heading_tag = "h2"});

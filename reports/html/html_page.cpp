@@ -1,28 +1,32 @@
-// report.html: one file, no request. A reader with nothing but this page can tell which operations contradict and why.
+// report.html: the page of one run or history. Its first screen shows what the run survived, or what went wrong.
 //
-// From verdict to reproduction it is static: complete in mail, in print and with scripts off. Behind it stand the whole history as data
-// and the shell (reports/web), which draws it. The content security policy names the hashes of the only style sheet and the only script
-// and forbids everything else, so that nothing a system under test may have put into a value can load or run; values reach the script as
+// The text and the pictures are static: complete in mail, in print and with scripts off. Behind them stand the whole
+// history as data and the shell (reports/web), which draws it. Values from the system under test reach that script as
 // data alone, and it may only ever make text of them.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <optional>
+#include <span>
 #include <string>
+#include <string_view>
+#include <utility>
 
 #include "facts.hpp"
+#include "frame.hpp"
 #include "html_broken_rule.hpp"
 #include "html_checks.hpp"
+#include "html_faults.hpp"
 #include "html_parts.hpp"
 #include "html_writer.hpp"
 #include "isolation.hpp"
+#include "page_commands.hpp"
 #include "page_data/page_data.hpp"
-#include "pictures/member_lanes_svg.hpp"
+#include "pictures/run_chart.hpp"
 #include "properties/property_list.hpp"
 #include "run/goal_list.hpp"
 #include "run/member_notes.hpp"
+#include "run/run_account.hpp"
 #include "shell.hpp"
 #include "story.hpp"
-#include "style_sheet.hpp"
 #include "words.hpp"
 
 namespace faultline {
@@ -39,76 +43,162 @@ std::string page_title(const ReportInput& input) {
     if (!went_unnoticed(input)) title += " · " + outside(finding.detector, 40);
   }
   if (input.run) title += " · " + outside(input.run->workload, 40) + " on " + outside(input.run->target, 40);
-  return title + " · Faultline";
+  return title;
 }
 
-void write_body(HtmlWriter& html, const ReportInput& input) {
-  const Tone t = tone(input);
-  const bool invalid = effective_verdict(input) == VerdictKind::invalid && leading_anomaly(input) != nullptr;
-  html.open("body").open("div", {{"class", "page"}}).line_break();
-  html.open("header", {{"class", "verdict " + std::string(tone_class(t))}}).element("h1", {}, headline(input));
-  html.value_element("p", {}, scope(input)).close("header").line_break();
-  html.open("main", {{"data-folder", outside(run_folder(input), 1000)}});
-  write_sentence(html, input);
-  write_leading_rule(html, input);
-  if (!caveat(input).empty()) html.element("p", {{"class", "caveat"}}, caveat(input));
-  for (const std::string& gap : gap_lines_without_properties(input))
-    html.value_element("p", {{"class", "caveat"}}, "Not tested: " + gap);
-  // The evidence of a finding must fit the first screen.
-  const bool is_deployment = !member_notes(*input.history).empty();
-  const bool opens_with_list = t != Tone::bad || is_deployment;
-  if (opens_with_list) write_checks(html, run_properties(input));
-  if (is_deployment) write_member_lanes(html, *input.history);
-  if (!invalid && !is_deployment) write_account(html, input);
-  write_facts(html, input);
-  if (invalid) {
-    write_evidence(html, *input.history, *leading_anomaly(input), "main", true);
-  } else if (!went_unnoticed(input)) {
-    html.open("div", {{"class", "first"}});
-    write_coverage(html, input);
-    html.close("div");
-  }
-  if (invalid && !is_deployment) write_account(html, input);
-  write_node_evidence(html, input);
-  if (!opens_with_list) write_checks(html, run_properties(input));
-  write_reproduce(html, input);
-  write_node_findings(html, input);
-  if (input.account.steps.size() < 2) write_story(html, input);
-  if (const Isolation* isolation = isolation_of(input)) write_levels(html, *isolation);
-  write_others(html, input);
-  if (const std::string hint = probe_hint(input); !hint.empty()) html.element("p", {}, "Hint: " + hint + ".");
-  write_experience(html, input);
-  write_legal_order(html, input);
-  // The shell fills it; without scripts it stays away.
-  html.open("section", {{"id", "history"}, {"hidden", "hidden"}, {"aria-labelledby", "history-title"}});
-  html.element("h2", {{"id", "history-title"}}, "Whole history").close("section").line_break();
-  write_faults(html, input);
-  if (invalid || went_unnoticed(input)) write_coverage(html, input);
-  if (!went_unnoticed(input)) write_keys(html, input);
-  write_configuration(html, input);
-  write_remarks(html, input);
-  html.close("main");
-  html.element("footer", {},
-               "Faultline: fault injection and linearizability checking for distributed systems. This page loads "
-               "nothing and sends nothing.");
+// The shell fills it; without scripts it stays away.
+void write_shell_card(HtmlWriter& html, const std::string& id, std::string_view title) {
+  html.open("div", {{"class", "card"}, {"id", id}, {"hidden", "hidden"}}).element("h2", {}, title);
   html.close("div").line_break();
 }
+
+class RunPage {
+ public:
+  explicit RunPage(const ReportInput& input)
+      : input_(input),
+        account_(run_account(*input.history)),
+        chart_(run_chart(input, account_)),
+        commands_(page_commands(input)),
+        has_finding_(tone(input) == Tone::bad),
+        anomaly_(has_finding_ ? leading_anomaly(input) : nullptr),
+        node_finding_(leading_node_finding(input)) {}
+
+  [[nodiscard]] PageFrame frame() const {
+    const auto breaks_rule = [](const Finding& finding) { return finding.violation != nullptr; };
+    return {.title = page_title(input_),
+            .subject = subject(input_),
+            .tone = tone_class(tone(input_)),
+            .verdict = headline(input_),
+            .sentence = part(write_sentence),
+            .tabs = {{"summary", "Summary", [this](HtmlWriter& html) { write_summary(html); }},
+                     {"history", "History", [this](HtmlWriter& html) { write_history(html); }},
+                     {"logs", "Logs", [this](HtmlWriter& html) { write_logs(html); }},
+                     {"configuration", "Configuration", [this](HtmlWriter& html) { write_setup(html); }}},
+            .css = run_chart_style() + (std::ranges::any_of(input_.observed, breaks_rule) ? broken_rule_style() : ""),
+            .script = shell_script(),
+            .folder = run_folder(input_)};
+  }
+
+ private:
+  using Part = void (*)(HtmlWriter&, const ReportInput&);
+
+  [[nodiscard]] PageContent part(Part write) const {
+    return [this, write](HtmlWriter& html) { write(html, input_); };
+  }
+  void card(HtmlWriter& html, Part write) const { write_card(html, {}, part(write)); }
+
+  void write_summary(HtmlWriter& html) const {
+    // What a deployment's members did is the picture of its finding too.
+    const bool opens_with_chart = !has_finding_ || (anomaly_ == nullptr && !member_notes(*input_.history).empty());
+    if (opens_with_chart) write_chart(html);
+    if (has_finding_) write_card(html, {}, [this](HtmlWriter& inside) { write_finding(inside); });
+    if (anomaly_ != nullptr || !has_finding_) write_card(html, {}, [this](HtmlWriter& inside) { write_steps(inside); });
+    if (!opens_with_chart) write_chart(html);
+    write_columns(
+        html, ColumnWidths::even, [this](HtmlWriter& column) { write_what_was_tried(column); },
+        [this](HtmlWriter& column) { write_card(column, {}, [this](HtmlWriter& inside) { write_result(inside); }); });
+    card(html, write_node_findings);
+    card(html, write_others);
+    if (const Isolation* isolation = isolation_of(input_))
+      write_card(html, {}, [isolation](HtmlWriter& inside) { write_levels(inside, *isolation); });
+    if (tone(input_) != Tone::good) write_card(html, {"Details"}, part(write_facts));
+    card(html, write_remarks);
+  }
+
+  void write_chart(HtmlWriter& html) const {
+    if (!chart_) return;
+    const bool follows_finding = has_finding_ && !html.is_blank();
+    write_card(html, {.title = follows_finding ? "The whole run" : "", .id = "coverage"},
+               [this](HtmlWriter& inside) { draw_run_chart(inside, *chart_); });
+  }
+
+  void write_finding(HtmlWriter& html) const {
+    if (!caveat(input_).empty()) html.element("p", {{"class", "caveat"}}, caveat(input_));
+    if (anomaly_ != nullptr) {
+      write_evidence(html, *input_.history, *anomaly_, "main", true);
+    } else {
+      write_leading_rule(html, input_);
+      write_steps(html);
+      write_node_evidence(html, input_);
+    }
+    write_circumstances(html, input_);
+    if (const std::string hint = probe_hint(input_); !hint.empty())
+      html.element("p", {{"class", "advice"}}, "Hint: " + hint + ".");
+    // A broken rule has the first command beside its advice.
+    write_page_commands(html, node_finding_ == nullptr || !node_finding_->violation);
+  }
+
+  void write_steps(HtmlWriter& html) const {
+    if (member_notes(*input_.history).empty()) write_account(html, input_);
+    if (input_.account.steps.size() < 2) write_story(html, input_);
+  }
+
+  void write_page_commands(HtmlWriter& html, bool with_first) const {
+    const std::span<const Command> commands = commands_.commands;
+    if (commands.empty()) return;
+    html.open("div", {{"id", "reproduce"}});
+    if (with_first) write_commands(html, commands.first(1), commands_.directory);
+    html.open("div", {{"class", "folds"}});
+    write_fold(html, "More commands", [&](HtmlWriter& fold) { write_commands(fold, commands.subspan(1)); });
+    write_minimal(html, input_);
+    html.close("div").close("div");
+  }
+
+  // Without faults, the operations are what was tried.
+  [[nodiscard]] bool opens_with_outcomes() const { return !has_finding_ && account_.faults.empty(); }
+
+  void write_what_was_tried(HtmlWriter& html) const {
+    write_card(html, {}, [this](HtmlWriter& inside) { write_fault_table(inside, *input_.history, account_); });
+    if (opens_with_outcomes()) card(html, write_outcomes);
+  }
+
+  void write_result(HtmlWriter& html) const {
+    for (const std::string& gap : gap_lines_without_properties(input_))
+      html.value_element("p", {{"class", "caveat"}}, "Not tested: " + gap);
+    write_checks(html, run_properties(input_));
+    if (!has_finding_) write_page_commands(html, true);
+  }
+
+  void write_history(HtmlWriter& html) const {
+    if (!input_.history->empty()) write_shell_card(html, "whole-history", "Whole history");
+    if (!opens_with_outcomes()) card(html, write_outcomes);
+    write_experience(html, input_);
+    card(html, write_faults);
+    if (!went_unnoticed(input_)) card(html, write_keys);
+    card(html, write_legal_order);
+  }
+
+  void write_logs(HtmlWriter& html) const {
+    if (!input_.run || input_.run->logs.empty()) return;
+    write_shell_card(html, "log-lines", "Logs of the nodes");
+    card(html, write_log_files);
+  }
+
+  void write_setup(HtmlWriter& html) const {
+    if (tone(input_) == Tone::good) write_card(html, {"Details"}, part(write_facts));
+    card(html, write_configuration);
+  }
+
+  const ReportInput& input_;
+  RunAccount account_;
+  std::optional<RunChart> chart_;
+  PageCommands commands_;
+  bool has_finding_;
+  const Anomaly* anomaly_;
+  const Finding* node_finding_;
+};
 
 }  // namespace
 
 void write_html(const ReportInput& input, const ReportSink& sink) {
+  const RunPage page(input);
+  const PageFrame frame = page.frame();
   HtmlWriter html;
-  html.doctype().open("html", {{"lang", "en"}}).line_break();
-  std::string css = style_sheet();
-  if (std::ranges::any_of(input.observed, [](const Finding& finding) { return finding.violation != nullptr; }))
-    css += broken_rule_style();
-  write_head(html, {page_title(input), tone_class(tone(input)), css, shell_script()});
-  write_body(html, input);
+  open_page(html, frame);
   html.open("script", {{"type", "application/octet-stream;base64"}, {"id", "faultline-data"}});
   sink(html.take_piece());
   write_page_data(input, sink);
-  html.close("script").line_break().script(shell_script()).line_break();
-  html.close("body").close("html").line_break();
+  close_page(html.close("script").line_break(), frame);
   sink(html.take());
 }
 

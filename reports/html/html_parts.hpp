@@ -14,6 +14,8 @@ namespace faultline::reports {
 // The contradiction with the values it is about set as code; the words stay as they are.
 void write_sentence(HtmlWriter& html, const ReportInput& input);
 void write_facts(HtmlWriter& html, const ReportInput& input);
+// The time of the leading finding, and the fault that was on then or came before it.
+void write_circumstances(HtmlWriter& html, const ReportInput& input);
 
 // Timeline and longest legal prefix of one anomaly, side by side; the first one of a page comes with the primer. `id` is ours and unique in
 // the page.
@@ -28,22 +30,24 @@ void write_node_evidence(HtmlWriter& html, const ReportInput& input);
 void write_node_findings(HtmlWriter& html, const ReportInput& input);
 // The advice, the command and the pictures, if the page is about a broken rule.
 void write_leading_rule(HtmlWriter& html, const ReportInput& input);
-// What was exercised: where the counterexample would be. Nothing for an empty history.
-void write_coverage(HtmlWriter& html, const ReportInput& input);
+// How many operations of each kind succeeded. Nothing for an empty history.
+void write_outcomes(HtmlWriter& html, const ReportInput& input);
 // The lanes and the steps of a live finding.
 void write_account(HtmlWriter& html, const ReportInput& input);
 // What happened, sentence by sentence; nothing if nobody told.
 void write_story(HtmlWriter& html, const ReportInput& input);
 // As a list, which numbers them itself.
 void write_sentences(HtmlWriter& html, std::span<const std::string> sentences, std::size_t first);
-void write_reproduce(HtmlWriter& html, const ReportInput& input);
 void write_minimal(HtmlWriter& html, const ReportInput& input);
 void write_primer(HtmlWriter& html);
 void write_others(HtmlWriter& html, const ReportInput& input);
 
+// Cards with the latencies and errors, and with the outages of each member.
 void write_experience(HtmlWriter& html, const ReportInput& input);
 void write_faults(HtmlWriter& html, const ReportInput& input);
 void write_keys(HtmlWriter& html, const ReportInput& input);
+// REQUIRES: the input is a run.
+void write_log_files(HtmlWriter& html, const ReportInput& input);
 void write_configuration(HtmlWriter& html, const ReportInput& input);
 void write_remarks(HtmlWriter& html, const ReportInput& input);
 

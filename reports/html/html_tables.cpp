@@ -1,4 +1,4 @@
-// The lower half of the page: coverage, reproduction, other contradictions, faults, keys, configuration, remarks.
+// The tables of a page: outcomes, other contradictions, the effects of faults, keys, logs, configuration, remarks.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -18,9 +18,8 @@ namespace faultline::reports {
 namespace {
 
 constexpr std::size_t max_keys = 60;
-constexpr std::size_t open_keys = 12;                // the rest is folded
-constexpr std::size_t paper_keys = 8;                // as in the style sheet
-constexpr std::size_t min_overview_operations = 50;  // fewer say more as a table
+constexpr std::size_t open_keys = 12;  // the rest is folded
+constexpr std::size_t paper_keys = 8;  // as in the style sheet
 constexpr std::size_t max_others = 9;
 constexpr std::size_t max_others_drawn = 4;
 constexpr std::size_t max_remarks = 100;
@@ -36,7 +35,7 @@ struct OutcomeCounts {
   std::size_t ok = 0, fail = 0, open = 0;
 };
 
-void write_outcomes(HtmlWriter& html, const History& history) {
+void write_outcome_rows(HtmlWriter& html, const History& history) {
   std::vector<OutcomeCounts> counts(history.functions().size());
   for (OperationIndex o = 0; o < history.operation_count(); ++o) {
     OutcomeCounts& c = counts[history.function(history.invoked(o))];
@@ -98,27 +97,13 @@ void write_key_rows(HtmlWriter& html, const ReportInput& input, std::span<const 
 
 }  // namespace
 
-void write_coverage(HtmlWriter& html, const ReportInput& input) {
+void write_outcomes(HtmlWriter& html, const ReportInput& input) {
   const Coverage c = coverage(*input.history);
   if (c.operations == 0) return;
-  const bool drawn = c.operations >= min_overview_operations;
-  html.open("div", {{"class", drawn ? "evidence" : "alone"}}).open("section", {{"aria-labelledby", "coverage"}});
-  html.open("h2", {{"id", "coverage"}}).text("What was exercised ").open("span", {{"class", "more"}});
-  html.text("· " + counted(c.operations, "operation"));
-  if (!fault_bands(*input.history).empty()) html.text(", " + percent(c.under_fault, c.operations) + " under a fault");
-  html.close("span").close("h2");
-  if (drawn) {
-    html.open("figure");
-    draw_overview(html, input, {.width = 752, .id = "overview-wide", .class_name = "wide"});
-    draw_overview(html, input, {.width = 368, .id = "overview-narrow", .class_name = "narrow"});
-    html.element("figcaption", {{"class", "legend"}},
-                 "Columns count operations by the moment they began; from bottom to top: succeeded, failed, outcome "
-                 "unknown. Brackets mark outages.");
-    html.close("figure").close("section").open("section", {{"aria-labelledby", "outcomes"}});
-    html.element("h2", {{"id", "outcomes"}}, "Outcomes");
-  }
-  write_outcomes(html, *input.history);
-  html.close("section").close("div").line_break();
+  html.open("h2").text(counted(c.operations, "operation"));
+  if (c.under_fault > 0)
+    html.element("span", {{"class", "more"}}, " · " + percent(c.under_fault, c.operations) + " under a fault");
+  write_outcome_rows(html.close("h2"), *input.history);
 }
 
 void write_story(HtmlWriter& html, const ReportInput& input) {
@@ -153,20 +138,6 @@ void write_sentences(HtmlWriter& html, std::span<const std::string> sentences, s
         .line_break();
   }
   html.close("ol");
-}
-
-void write_reproduce(HtmlWriter& html, const ReportInput& input) {
-  html.open("section", {{"aria-labelledby", "reproduce"}})
-      .element("h2", {{"id", "reproduce"}}, "Reproduce")
-      .open("ol", {{"class", "commands"}});
-  for (const Command& command : commands(input)) {
-    html.open("li").value_element("code", {{"class", "cmd"}}, command.line);
-    if (!command.note.empty()) html.element("span", {{"class", "note"}}, " # " + command.note);
-    html.close("li");
-  }
-  html.close("ol");
-  write_minimal(html, input);
-  html.close("section").line_break();
 }
 
 void write_minimal(HtmlWriter& html, const ReportInput& input) {
@@ -262,7 +233,7 @@ void write_faults(HtmlWriter& html, const ReportInput& input) {
   if (input.run && input.run->versions.contains("effect"))
     std::erase_if(rows, [](const FaultRow& row) { return row.kind == "mark"; });
   if (rows.empty()) return;
-  html.open("section", {{"aria-labelledby", "faults"}}).open("h2", {{"id", "faults"}}).text("Faults ");
+  html.open("section", {{"aria-labelledby", "faults"}}).open("h2", {{"id", "faults"}}).text("Effects of the faults ");
   if (input.run && input.run->leader_changes > 0) {
     html.open("span", {{"class", "more"}})
         .text("· " + counted(input.run->leader_changes, "leader change"))
@@ -313,9 +284,21 @@ void write_keys(HtmlWriter& html, const ReportInput& input) {
   html.close("section").line_break();
 }
 
+void write_log_files(HtmlWriter& html, const ReportInput& input) {
+  html.element("h2", {}, "Files").open("table");
+  column_heads(html, {"node", "file beside this page", "lines read"});
+  html.open("tbody");
+  for (const NodeLog& log : input.run->logs) {
+    html.open("tr").value_element("th", {{"scope", "row"}}, outside(log.node, 80));
+    html.value_element("td", {{"class", "mono"}}, outside(log.file)).element("td", {}, grouped(log.lines.size()));
+    html.close("tr");
+  }
+  html.close("tbody").close("table");
+}
+
 void write_configuration(HtmlWriter& html, const ReportInput& input) {
-  html.open("section", {{"aria-labelledby", "configuration"}})
-      .element("h2", {{"id", "configuration"}}, "Configuration and versions");
+  html.open("section", {{"aria-labelledby", "versions"}})
+      .element("h2", {{"id", "versions"}}, "Configuration and versions");
   html.open("dl", {{"class", "config"}});
   for (const Fact& fact : configuration(input)) {
     html.open("div").value_element("dt", {}, fact.label).value_element("dd", {}, fact.value).close("div");

@@ -39,16 +39,19 @@ namespace {
 // any rule of the style sheet overrides them.
 std::string_view unstyled_look(std::string_view tag, std::string_view kind) {
   if (tag == "table") return R"( cellpadding="4")";
-  if (tag == "svg" && kind.find("narrow") != std::string_view::npos) return R"( display="none")";
+  const bool is_for_small_screens =
+      kind.find("narrow") != std::string_view::npos || kind == "for-tablet" || kind == "for-phone";
+  if (tag == "svg" && is_for_small_screens) return R"( display="none")";
   if (tag == "svg" && !kind.empty()) return R"( font-size="12" font-family="monospace" fill="currentColor")";
-  if (tag == "text") return kind == "number" ? R"( fill="#fff")" : "";
+  if (tag == "text") return kind == "number" || kind == "on-leader" ? R"( fill="#fff")" : "";
   if (kind.empty() || (tag != "rect" && tag != "line" && tag != "path")) return "";
-  if (kind == "shape" || kind == "zigzag") return R"( fill="none" stroke="#38c")";
-  if (kind == "gap" || kind == "drop") return R"( stroke="#d43")";
-  if (kind == "mark" || kind == "count-ok" || kind == "clean") return R"( fill="#26a")";
-  if (kind == "count-open" || kind == "violated") return R"( fill="#d43")";
-  if (kind == "count-fail") return R"( fill="#888")";
-  return tag == "rect" || kind == "fill" ? R"( fill="#8883")" : R"( stroke="#888")";
+  if (kind == "shape" || kind == "zigzag" || kind == "skew") return R"( fill="none" stroke="#38c")";
+  if (kind == "gap" || kind == "drop" || kind == "moment") return R"( stroke="#d43")";
+  if (kind == "mark" || kind == "leader" || kind == "successes" || kind == "clean") return R"( fill="#26a")";
+  if (kind == "outage" || kind == "violated") return R"( fill="#d43")";
+  if (kind.starts_with("dots-")) return R"( stroke="#888" stroke-width="2" stroke-linecap="round")";
+  if (kind == "hit" || kind == "not-serving") return R"( fill="#cbe" stroke="#63a")";
+  return tag == "rect" || kind == "fill" || kind == "faulty" ? R"( fill="#8883")" : R"( stroke="#888")";
 }
 
 }  // namespace

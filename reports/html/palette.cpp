@@ -8,7 +8,7 @@ namespace faultline::reports {
 
 namespace {
 
-constexpr std::array<Colour, 33> colours{{
+constexpr std::array<Colour, 35> colours{{
     {"page", 0xffffff, 0x14171c},
     {"ground", 0xf6f7f9, 0x0c0e11},  // behind the cards
     {"panel", 0xf6f7f9, 0x1c2026},
@@ -29,6 +29,8 @@ constexpr std::array<Colour, 33> colours{{
     {"open", 0x7a5200, 0xe3b457},
     {"open-fill", 0xfff1cf, 0x43340f},
     {"fail", 0x57606b, 0xa3abb6},
+    {"bar", 0x4a86c2, 0x4f8fcc},
+    {"amber", 0xc27c00, 0xe3b457},  // for marks; text has "open"
     {"disc", 0x1b4f80, 0x9ccbf7},
     {"disc-text", 0xffffff, 0x0d1b28},
     {"bad-disc-text", 0xffffff, 0x2a0705},
@@ -63,7 +65,8 @@ std::string palette_css() {
   return ":root{color-scheme:light dark;" + declarations(false) + "}\n@media (prefers-color-scheme:dark){:root{" +
          declarations(true) + "}}\n@media print{:root{color-scheme:light;" + declarations(false) +
          "}}\n@media "
-         "(forced-colors:active){:root{--page:Canvas;--ground:Canvas;--faint:GrayText;"
+         "(forced-colors:active){:root{--page:Canvas;--ground:Canvas;--faint:GrayText;--bar:CanvasText;--amber:"
+         "Highlight;"
          "--panel:Canvas;--line:CanvasText;--cut:CanvasText;--text:"
          "CanvasText;--soft:"
          "CanvasText;"

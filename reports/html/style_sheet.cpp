@@ -28,7 +28,7 @@ a{color:inherit}
 .sentence{font-size:20px;line-height:1.38;margin:12px 0;max-width:72em;overflow-wrap:anywhere;text-wrap:pretty}
 .sentence code{background:var(--code);border-radius:4px;padding:1px 6px;font-size:.88em;box-decoration-break:clone;-webkit-box-decoration-break:clone}
 .sentence strong{font-weight:700;white-space:nowrap}
-.facts{display:flex;flex-wrap:wrap;gap:6px 28px;border-top:1px solid var(--line);border-bottom:1px solid var(--line);padding:8px 0 9px}
+.facts{display:flex;flex-wrap:wrap;gap:6px 28px}
 .facts dt{color:var(--soft);font-size:12px}
 .facts dd{font-weight:600;overflow-wrap:anywhere;text-wrap:balance}
 .evidence{display:grid;grid-template-columns:minmax(0,1fr) minmax(320px,392px);gap:16px 34px;margin-top:16px}
@@ -87,8 +87,9 @@ details pre{background:var(--panel);border:1px solid var(--line);border-radius:6
 .caveat{border-left:3px solid var(--unknown);padding-left:10px;margin-bottom:10px}
 .story{padding-left:2em}.story li{margin:3px 0}
 .verdict>*,h2,h3,li{overflow-wrap:anywhere}
-.experience{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(100%,480px),1fr));gap:0 34px}
 .figures td+td{overflow-wrap:normal}
+.figures th.num{white-space:normal}.figures :is(td,th).num{padding:4px 0 4px 14px}
+.figures td small{display:block;color:var(--soft);font-size:12.5px}
 .on-paper{display:none}
 footer{margin-top:24px;color:var(--soft);font-size:12px}
 )css";
@@ -97,6 +98,7 @@ footer{margin-top:24px;color:var(--soft);font-size:12px}
 constexpr const char* frame_rules = R"css(
 .framed{--edge:max(40px,50% - 720px);--gap:14px;background:var(--ground)}
 .top{background:var(--page);border-bottom:1px solid var(--line);padding:14px var(--edge) 0}
+.framed>nav{background:var(--page);color:var(--soft);font-size:13px;padding:10px var(--edge) 0}
 .subject{color:var(--soft);font-size:13px;overflow-wrap:anywhere}
 .top h1{color:var(--tone);margin-top:4px;overflow-wrap:anywhere}
 .top .sentence{font-size:18px;margin:8px 0 0;padding-bottom:12px}
@@ -113,10 +115,14 @@ constexpr const char* frame_rules = R"css(
 .card{background:var(--page);border:1px solid var(--line);border-radius:8px;margin-top:var(--gap);padding:14px 18px;
 min-width:0}
 .card>:first-child,.card>:first-child>section:first-child{margin-top:0}
-.card>h2{font-size:15px;font-weight:700;color:var(--text)}
+.card>h2,.card>section>h2{font-size:15px;font-weight:700;color:var(--text)}
 .card>h2.finding-title{font-size:18px;line-height:1.3;color:var(--tone)}
 .card :is(th,td){border-color:var(--faint)}
 .card tbody:last-child>tr:last-child>*{border-bottom:0}
+.card>h2:not(:first-child){margin-top:16px}
+.card h2 .more{color:var(--soft);font-size:13px}
+.card .evidence h2{color:var(--text)}
+.when{margin-top:10px;overflow-wrap:anywhere}
 .lead{font-size:15px;margin:4px 0;overflow-wrap:anywhere}
 .advice{color:var(--soft);font-size:13px;margin:4px 0;overflow-wrap:anywhere}
 .columns{display:grid;grid-template-columns:repeat(2,minmax(0,1fr));gap:0 var(--gap);align-items:start}
@@ -172,7 +178,6 @@ svg.timeline{width:100%;height:auto;overflow:visible}
 .timeline .ok .shape{fill:var(--ok-fill);stroke:var(--ok);stroke-width:1.3}
 .timeline .open .fill{fill:var(--open-fill);stroke:none}
 .timeline .open .shape{fill:none;stroke:var(--open);stroke-width:1.3;stroke-dasharray:5 3}
-.timeline .absence{fill:var(--open-fill);stroke:var(--open);stroke-width:1.3;stroke-dasharray:3 2}
 .timeline .runs-off{fill:var(--open);font-weight:700}
 .timeline .fail .shape{fill:none;stroke:var(--fail);stroke-width:1.3}
 .timeline .hatch{stroke:var(--fail);stroke-width:1.2}
@@ -188,9 +193,6 @@ svg.timeline{width:100%;height:auto;overflow:visible}
 .timeline .ctx .number{fill:var(--soft)}
 .timeline .bad .mark{fill:var(--bad)}
 .timeline .bad .number{fill:var(--bad-disc-text)}
-.timeline .count-ok{fill:var(--ok)}
-.timeline .count-fail{fill:var(--fail)}
-.timeline .count-open{fill:var(--open)}
 @media (max-width:900px){.evidence{grid-template-columns:minmax(0,1fr)}.page{padding:16px 20px 24px}}
 @media (max-width:560px){
 .page{padding:12px 16px 20px}
@@ -217,7 +219,6 @@ th,td{padding-top:1px;padding-bottom:1px}
 section{margin-top:8px}tr,figure{break-inside:avoid}h2{break-after:avoid}
 details:not([open],.checks *),.on-screen,.long tr:nth-child(n+9){display:none}
 .on-paper{display:block}
-.experience{grid-template-columns:1fr 1fr}
 .cmd{user-select:auto}
 }
 )css";

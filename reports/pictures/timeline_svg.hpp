@@ -1,4 +1,4 @@
-// The timeline of one anomaly and the overview of a whole history, as inline SVG that needs the page's style sheet.
+// The timeline of one anomaly, as inline SVG that needs the page's style sheet.
 #pragma once
 
 #include <string_view>
@@ -16,9 +16,6 @@ struct Drawing {
 };
 
 void draw_timeline(HtmlWriter& html, const History& history, const Anomaly& anomaly, const Drawing& drawing);
-// Operations per bin by outcome, with the faults above and the contradiction marked. Draws nothing for an empty
-// history.
-void draw_overview(HtmlWriter& html, const ReportInput& input, const Drawing& drawing);
 
 // REQUIRES: input.space_time has nodes and steps.
 void draw_space_time(HtmlWriter& html, const ReportInput& input, const Drawing& drawing);

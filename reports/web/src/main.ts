@@ -3,10 +3,11 @@ import {render} from 'preact';
 import {addCopyButtons} from './copy';
 import {Data, decode, inflate} from './data';
 import {Lanes} from './lanes';
-import {helpRows, html, KeyPanel, LogPanel, PinPanel, WindowTable} from './panels';
+import {helpRows, html, KeyPanel, LogBrowser, LogPanel, PinPanel, WindowTable} from './panels';
 import {Plots} from './plots';
 import {enhance, main as mainStepper, Stepper} from './prefix';
 import {OffsetStrip, TermStrip} from './strips';
+import {startTabs} from './tabs';
 import {onThemeChange, readTheme} from './theme';
 import {Change, View} from './view';
 import {counted} from './words';
@@ -304,16 +305,21 @@ class Page {
   }
 
   writeHash(): void {
-    const hash = new URLSearchParams();
+    const tab = document.querySelector('.tab.shown'), hash = new URLSearchParams();
+    if (tab?.id === 'history') this.addViewTo(hash);
+    else if (this.stepper && this.stepper.step !== this.stepper.last) hash.set('step', String(this.stepper.step));
+    // A link to a part of the page stays as it is until there is something else to keep.
+    if (!location.hash.includes('=') && hash.toString() === '') return;
+    history.replaceState(null, '', `#${hash.toString() || tab?.id}`);
+  }
+
+  private addViewTo(hash: URLSearchParams): void {
     if (this.view.verdict >= 0) hash.set('key', this.d.header.verdicts[this.view.verdict]![0]);
     if (this.view.from > 0 || this.view.to < this.view.end) {
       hash.set('from', String(Math.round(this.view.from)));
       hash.set('to', String(Math.round(this.view.to)));
     }
     if (this.view.pins.length > 0) hash.set('pin', this.view.pins.join(','));
-    if (this.stepper && this.stepper.step !== this.stepper.last) hash.set('step', String(this.stepper.step));
-    const text = hash.toString();
-    if (text !== location.hash.slice(1)) history.replaceState(null, '', text ? `#${text}` : location.pathname + location.search);
   }
 
   followSteps(stepper: Stepper | null): void {
@@ -322,9 +328,15 @@ class Page {
   }
 }
 
+function showInHistory(page: Page, operation: number): void {
+  if (getSelection()?.isCollapsed === false) return;  // The reader was selecting text.
+  page.shownView.select(operation);
+  location.hash = 'history';
+}
+
 function enhanceEvidence(page: Page | null): void {
   const whole = page !== null && page.d.header.stride === 1;
-  const link = whole ? (o: number) => page.shownView.select(o) : null;
+  const link = whole ? (o: number) => showInHistory(page, o) : null;
   [...document.querySelectorAll<HTMLElement>('.evidence')].forEach((evidence, i) => {
     enhance(evidence, String(i), () => page?.writeHash(), link);
   });
@@ -341,8 +353,9 @@ function markPainted(then = () => {}): void {
 }
 
 async function start(): Promise<void> {
+  startTabs(fragment => /(^|&)(key|from|pin)=/.test(fragment) ? 'history' : fragment);
   addCopyButtons();
-  const section = document.getElementById('history'), carried = document.getElementById('faultline-data');
+  const section = document.getElementById('whole-history'), carried = document.getElementById('faultline-data');
   const base64 = carried?.textContent?.trim() ?? '';
   if (!section || base64 === '') {
     enhanceEvidence(null);
@@ -354,6 +367,11 @@ async function start(): Promise<void> {
     const d = decode(bytes);
     section.hidden = false;
     const page = new Page(d, build(section, d));
+    const logs = document.getElementById('log-lines');
+    if (logs && d.header.logs.some(log => log.lines.length > 0)) {
+      logs.hidden = false;
+      new LogBrowser(d, element('div', '', logs)).draw();
+    }
     enhanceEvidence(page);
     return markPainted(() => page.fillPlots());
   } catch (error) {

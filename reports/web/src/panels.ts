@@ -103,13 +103,64 @@ export class WindowTable {
   }
 }
 
-export class LogPanel {
-  private readonly lines: { tick: number; node: string; text: string }[];
+interface LogLine { tick: number; node: string; text: string }
 
-  constructor(readonly d: Data, readonly view: View, readonly box: HTMLElement) {
-    this.lines = d.header.logs.flatMap(log => log.lines.map(([tick, text]) => ({tick, node: log.node, text})));
-    this.lines.sort((a, b) => a.tick - b.tick);
+function logLines(d: Data): LogLine[] {
+  const lines = d.header.logs.flatMap(log => log.lines.map(([tick, text]) => ({tick, node: log.node, text})));
+  return lines.sort((a, b) => a.tick - b.tick);
+}
+
+function logCells(d: Data, line: LogLine): VNode {
+  return html`<time>${moment(d, line.tick)}</time><b><bdi>${line.node}</bdi></b><span><bdi>${line.text}</bdi></span>`;
+}
+
+function leftOutOfLogs(d: Data): string {
+  const lines = d.header.logs.reduce((sum, log) => sum + log.left_out, 0);
+  const bytes = d.header.logs.reduce((sum, log) => sum + log.bytes_left_out, 0);
+  return (lines > 0 ? `; ${grouped(lines)} lines are only in the files` : '') +
+    (bytes > 0 ? `; the beginning of long files (${grouped(bytes)} bytes) was not read` : '');
+}
+
+// The logs of all nodes in order of time, a page at a time. A search keeps the lines that have all of its words.
+export class LogBrowser {
+  private readonly lines: LogLine[];
+  private words: string[] = [];
+  private first = 0;
+
+  constructor(readonly d: Data, readonly box: HTMLElement) { this.lines = logLines(d); }
+
+  private search(text: string): void {
+    this.words = text.toLowerCase().split(' ');
+    this.turnTo(0);
   }
+
+  private turnTo(first: number): void {
+    this.first = first;
+    this.draw();
+    this.box.querySelector('.log')!.scrollTop = 0;
+  }
+
+  draw(): void {
+    const found = this.lines.filter(line => this.words.every(word => `${line.node} ${line.text}`.toLowerCase().includes(word)));
+    const shown = found.slice(this.first, this.first + most_log_lines), end = this.first + shown.length;
+    const turn = (label: string, first: number, off: boolean): VNode =>
+      html`<button type="button" disabled=${off} onClick=${() => this.turnTo(first)}>${label}</button>`;
+    const count = found.length === 0 ? 'No line has these words' : `${grouped(this.first + 1)} to ${grouped(end)} of ${counted(found.length, 'line')}`;
+    render(html`<div class="tools">
+        <label class="search"><input type="search" aria-label="Search the logs" placeholder="search, such as: n2 leader"
+          onInput=${(e: Event) => this.search((e.target as HTMLInputElement).value)} /></label>
+        ${turn('earlier', this.first - most_log_lines, this.first === 0)}${turn('later', end, end === found.length)}
+        <span class="soft" role="status">${count}${leftOutOfLogs(this.d)}</span></div>
+      <div class="log" tabindex="0" role="group" aria-label="Log lines of the nodes">
+        ${shown.map((line, i) => html`<div key=${i}>${logCells(this.d, line)}</div>`)}</div>`, this.box);
+  }
+}
+
+// The lines in the window of the history.
+export class LogPanel {
+  private readonly lines: LogLine[];
+
+  constructor(readonly d: Data, readonly view: View, readonly box: HTMLElement) { this.lines = logLines(d); }
 
   draw(): void {
     const inSight = this.lines.filter(line => line.tick >= this.view.from && line.tick <= this.view.to);
@@ -119,11 +170,9 @@ export class LogPanel {
     const at = inSight.findIndex(line => line.tick >= centre), middle = at < 0 ? inSight.length : at;
     const from = Math.max(0, Math.min(inSight.length - most_log_lines, middle - most_log_lines / 2));
     const shown = inSight.slice(from, from + most_log_lines);
-    const left = this.d.header.logs.reduce((sum, log) => sum + log.left_out, 0);
-    const bytes = this.d.header.logs.reduce((sum, log) => sum + log.bytes_left_out, 0);
     render(html`<div class="log" tabindex="0" role="group" aria-label="Log lines of the nodes in the window">${shown.map((line, i) => html`
-        <div key=${i} onPointerEnter=${() => this.view.point(-1, line.tick)}><time>${moment(this.d, line.tick)}</time><b><bdi>${line.node}</bdi></b><span><bdi>${line.text}</bdi></span></div>`)}</div>
-      <p class="soft">${counted(shown.length, 'line')} of ${grouped(inSight.length)} in this window${left > 0 ? `; ${grouped(left)} lines are only in the files` : ''}${bytes > 0 ? `; the beginning of long files (${grouped(bytes)} bytes) was not read` : ''}</p>`,
+        <div key=${i} onPointerEnter=${() => this.view.point(-1, line.tick)}>${logCells(this.d, line)}</div>`)}</div>
+      <p class="soft">${counted(shown.length, 'line')} of ${grouped(inSight.length)} in this window${leftOutOfLogs(this.d)}</p>`,
       this.box);
   }
 

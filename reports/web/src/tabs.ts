@@ -3,7 +3,7 @@
 
 const tabs = (): HTMLElement[] => [...document.querySelectorAll<HTMLElement>('main > .tab')];
 
-export function showTab(shown: Element | undefined): void {
+function showTab(shown: Element | undefined): void {
   for (const tab of tabs()) {
     tab.classList.toggle('shown', tab === shown);
     const link = document.querySelector(`.tabs a[href="#${tab.id}"]`);
