@@ -17,7 +17,4 @@ struct Drawing {
 
 void draw_timeline(HtmlWriter& html, const History& history, const Anomaly& anomaly, const Drawing& drawing);
 
-// REQUIRES: input.space_time has nodes and steps.
-void draw_space_time(HtmlWriter& html, const ReportInput& input, const Drawing& drawing);
-
 }  // namespace faultline::reports

@@ -46,9 +46,7 @@ struct SuiteProblem {
   std::size_t repeats = 0, recurrences = 0, clean_controls = 0;
   std::size_t runs_alone = 0, failures_alone = 0;  // the repeats, or with --test all of its runs
   std::string sentence = {};
-  const History* history = nullptr;  // null if the run was not read
-  FindingAccount account = {};
-  std::size_t first_drawn_step = 0;
+  FindingAccount account = {};                          // empty if the run was not read
   std::shared_ptr<const RuleViolation> violation = {};  // if the messages show the cause
   std::vector<std::string> consequences = {};           // of that violation, with the harm that it explains
 
@@ -60,6 +58,8 @@ struct SuiteTest {
   std::string_view topic, name, title, story, source, advice;  // see suite::Test
   std::vector<SuiteVariant> variants = {};                     // never empty
   double seconds = 0;                                          // of its share of all runs
+  std::string_view failure_title = {};                         // see suite::Failure
+  std::vector<std::string_view> failure_kinds = {};
 
   // The first of the variants that give the test its state.
   [[nodiscard]] const SuiteVariant& leading_variant() const;
@@ -90,12 +90,16 @@ struct SuiteReport {
   std::vector<std::string> warnings = {};  // sentences about the [[known]] tables
   Value marks = {};                        // which a later suite reads as its baseline
   std::optional<Comparison> comparison = {};
+  std::string folder = {};  // the whole path of `directory`, as commands name it
 
   [[nodiscard]] std::size_t count(SuiteState state) const;
   // Null if no test explains the problem, or if the test has not failed.
   [[nodiscard]] const SuiteTest* test_of(const SuiteProblem& problem) const;
   [[nodiscard]] const SuiteProblem* problem_of(const SuiteTest& test) const;
-  [[nodiscard]] std::string_view title_of(const SuiteProblem& problem) const;
+  // Null if the report does not list it.
+  [[nodiscard]] const CampaignFinding* finding_of(const SuiteProblem& problem) const;
+  // What went wrong, in plain words: "A node voted twice in one term". It is escaped.
+  [[nodiscard]] std::string title_of(const SuiteProblem& problem) const;
   [[nodiscard]] std::vector<std::string> tests_blocked_by(const SuiteProblem& problem) const;
   // "3 problems; fix them in this order"
   [[nodiscard]] std::string problems_text() const;
