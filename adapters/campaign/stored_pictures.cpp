@@ -3,6 +3,8 @@
 #include <faultline/formats.hpp>
 
 #include <algorithm>
+#include <utility>
+#include <vector>
 
 #include "adapters/platform/read_file.hpp"
 #include "reports/campaign/campaign_parts.hpp"
@@ -23,9 +25,15 @@ bool stays_inside(const fs::path& page) {
   return page.is_relative() && page.has_parent_path() && std::ranges::count(page, "..") == 0;
 }
 
-// Where no cause is known, a run reports the class as the cause.
-bool is_picture_of(const Value& entry, const CampaignFinding& finding) {
-  return entry.get("cause") == Value(finding.cause.empty() ? finding.anomaly : finding.cause);
+// A bundle and a simulated run are about their leading finding, even where that has another cause than the campaign's.
+reports::StepPicture picture_in(const Value& stored, const CampaignFinding& finding, const fs::path& run) {
+  if (!stored.get("pictures").is_list() || stored.get("pictures").as_list().empty()) return {};
+  for (const Value& entry : stored.get("pictures").as_list()) {
+    if (entry.get("cause") == Value(finding.cause)) return reports::stored_picture(entry.get("picture"));
+  }
+  std::error_code ignored;
+  if (!finding.page.starts_with("findings/") && !fs::exists(run / "simulation.json", ignored)) return {};
+  return reports::stored_picture(stored.get("pictures").as_list().front().get("picture"));
 }
 
 }  // namespace
@@ -43,11 +51,8 @@ std::map<std::string, reports::StepPicture> stored_pictures(const CampaignReport
       renew(run);
       stored = run_report_in(run);
     }
-    if (!stored.get("pictures").is_list()) continue;
-    for (const Value& entry : stored.get("pictures").as_list()) {
-      reports::StepPicture picture = reports::stored_picture(entry.get("picture"));
-      if (is_picture_of(entry, *finding) && !picture.steps.empty()) pictures.emplace(finding->id, std::move(picture));
-    }
+    reports::StepPicture picture = picture_in(stored, *finding, run);
+    if (!picture.steps.empty()) pictures.emplace(finding->id, std::move(picture));
   }
   return pictures;
 }

@@ -2,12 +2,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
+
+#include <iterator>
 #include <span>
 #include <utility>
 
 #include <faultline/formats.hpp>
 
+#include "campaign_lines.hpp"
 #include "campaign_parts.hpp"
 #include "finding_title.hpp"
 #include "history/base/phrases.hpp"
@@ -52,6 +54,8 @@ void write_finding_facts(HtmlWriter& html, const CampaignReport& report, const C
   html.open("dl", {{"class", "config"}});
   add("id", finding.id);
   add("cause", cause_text(finding.cause, finding.anomaly));
+  add("seen", rate_text(finding));
+  add("faults", finding.schedule);
   add("target", finding.target);
   add("workload", finding.workload);
   add(report.hunt ? "found with" : "under", join(mixes, "; "));
@@ -63,39 +67,49 @@ void write_finding_facts(HtmlWriter& html, const CampaignReport& report, const C
 }
 
 // What stands between the sentence and the picture.
-std::string circumstances_of(const CampaignFinding& finding) {
-  std::vector<std::string> sentences;
-  std::string seen = fmt::format("{}; {}", status_text(finding), rate_text(finding));
-  if (!finding.common_settings.empty()) seen += "; always with " + with_commas(finding.common_settings);
-  seen.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(seen.front())));
-  sentences.push_back(seen + ".");
+std::string circumstances_of(const CampaignReport& report, const CampaignFinding& finding) {
+  std::vector<std::string> sentences{account_lines(report, finding).back()};
+  if (!finding.common_settings.empty()) sentences.push_back("All had " + with_commas(finding.common_settings) + ".");
+  if (finding.state == FindingState::again) sentences.push_back("It is " + state_text(finding) + ".");
+  if (finding.state == FindingState::known) sentences.push_back("It is " + status_text(finding) + ".");
   if (!finding.why.empty()) sentences.push_back("The reason given: " + without_full_stop(spoken(finding.why)) + ".");
   if (finding.is_regression)
     sentences.emplace_back(
         "This cause is known, but is not expected in these tests, which kept failing when repeated.");
   for (const std::string& cause : finding.only_with)
     sentences.push_back("Seen only together with this failure of a node: " + outside(cause) + ".");
-  if (!finding.first_failing.empty())
-    sentences.push_back("First failing version: " + outside(finding.first_failing) + ".");
-  if (!finding.schedule.empty()) sentences.push_back("Faults: " + spoken(finding.schedule) + ".");
   return join(sentences, " ");
 }
 
-// Without the run's own picture, the steps that the campaign has recorded are listed.
+// Without the run's own picture, the faults and the steps that the campaign has recorded take its place.
 void draw_steps_of_finding(HtmlWriter& html, const CampaignFinding& finding, const CampaignExtras& extras) {
-  const auto stored = extras.pictures.find(finding.id);
-  draw_step_picture(html,
-                    stored != extras.pictures.end() ? stored->second : picture_of_story(split(finding.story, '\n')));
+  if (extras.pictures.contains(finding.id)) return draw_step_picture(html, extras.pictures.at(finding.id));
+  if (!finding.schedule.empty())
+    html.value_element("p", {{"class", "advice"}}, "The faults: " + spoken(finding.schedule) + ".");
+  draw_step_picture(html, picture_of_story(split(finding.story, '\n')));
+}
+
+void write_finding_folds(HtmlWriter& html, const CampaignReport& report, const CampaignFinding& finding,
+                         const CampaignExtras& extras) {
+  html.open("div", {{"class", "folds"}});
+  write_fold(html, "Details", [&](HtmlWriter& fold) { write_finding_facts(fold, report, finding); });
+  // A hunt's picture is already that of its smallest run.
+  if (!report.hunt && !finding.shrunk.empty() && extras.pictures.contains(finding.id)) {
+    write_fold(html, "The steps after shrinking",
+               [&finding](HtmlWriter& fold) { draw_step_picture(fold, picture_of_story(split(finding.story, '\n'))); });
+  }
+  write_fold(html, fmt::format("{} of its runs", finding.run_ids.size()),
+             [&finding](HtmlWriter& fold) { write_runs_of_finding(fold, finding); });
+  if (is_relative_link(finding.page)) html.element("a", {{"href", finding.page}}, "The whole run");
+  html.close("div");
 }
 
 }  // namespace
 
 std::vector<const CampaignFinding*> findings_in_order(const CampaignReport& report) {
   std::vector<const CampaignFinding*> ordered;
-  ordered.reserve(report.findings.size());
-  for (const CampaignFinding& finding : report.findings) ordered.push_back(&finding);
-  std::ranges::stable_sort(ordered, {},
-                           [](const CampaignFinding* one) { return std::pair(group_of(*one), one->state); });
+  for (const FindingGroup group : {FindingGroup::unmatched, FindingGroup::matched, FindingGroup::accepted})
+    std::ranges::copy(findings_in(report, group), std::back_inserter(ordered));
   return ordered;
 }
 
@@ -129,15 +143,10 @@ void write_finding_card(HtmlWriter& html, const CampaignReport& report, const Ca
   const std::string target = has_several_targets(report) ? " · " + outside(finding.target) : "";
   write_card(html, {finding_title(finding) + target, tone_of(finding), anchor_of(finding)}, [&](HtmlWriter& card) {
     card.value_element("p", {{"class", "lead"}}, spoken(finding.sentence));
-    card.value_element("p", {{"class", "advice"}}, circumstances_of(finding));
+    card.value_element("p", {{"class", "advice"}}, circumstances_of(report, finding));
     draw_steps_of_finding(card, finding, extras);
     write_repeat_command(card, finding.repro, report.folder);
-    card.open("div", {{"class", "folds"}});
-    write_fold(card, "Details", [&](HtmlWriter& fold) { write_finding_facts(fold, report, finding); });
-    write_fold(card, fmt::format("{} of its runs", finding.run_ids.size()),
-               [&finding](HtmlWriter& fold) { write_runs_of_finding(fold, finding); });
-    if (is_relative_link(finding.page)) card.element("a", {{"href", finding.page}}, "The whole run");
-    card.close("div");
+    write_finding_folds(card, report, finding, extras);
   });
 }
 

@@ -72,7 +72,8 @@ std::vector<std::pair<std::string, std::string>> tested_amounts(const CampaignRe
     const auto with_result = static_cast<std::size_t>(std::ranges::count_if(report.test_marks, has_result));
     amounts.emplace_back("Tests of the Raft suite", share_text(with_result, report.test_marks.size()));
   }
-  if (report.hunt && report.hunt->episodes > 0) amounts.emplace_back("Fault sequences", grouped(report.hunt->episodes));
+  if (report.hunt && report.hunt->episodes > 0)
+    amounts.emplace_back("Random fault sequences", grouped(report.hunt->episodes));
   std::set<std::string> planned, run;
   if (report.hunt) planned.insert(report.hunt->workloads_never_run.begin(), report.hunt->workloads_never_run.end());
   for (const CampaignCell& cell : report.cells) {
@@ -102,7 +103,7 @@ void write_what_was_tested(HtmlWriter& html, const CampaignReport& report) {
   if (never == 0) return;
   html.open("p", {{"class", "advice"}}).text("Not tested: ");
   html.element("a", {{"href", "#coverage"}}, fmt::format("{} of {}", never, counted(situations.size(), "situation")));
-  html.text(", which never happened.").close("p");
+  html.text(", which the random faults were not seen to reach.").close("p");
 }
 
 void write_checks_card(HtmlWriter& html, const CampaignReport& report) {
@@ -123,16 +124,13 @@ void write_campaign_summary(HtmlWriter& html, const CampaignReport& report, cons
     const char* subject = report.hunt ? "hunt" : "campaign";
     write_card(column, {fmt::format("What this {} tested", report.nights.empty() ? subject : "night")},
                [&report](HtmlWriter& card) { write_what_was_tested(card, report); });
+    write_changes_card(column, changes_of(report));
     // With earlier nights, each finding has its row below.
-    if (extras.trends.empty()) write_other_finding_links(column, report);
+    if (extras.trends.empty() || campaign_counts(report).fresh > 1) write_other_finding_links(column, report);
   };
   write_columns(html, ColumnWidths::wide_and_narrow, news, tested);
   write_last_nights(html, report, extras.trends);
-  write_columns(
-      html, ColumnWidths::even, [&report](HtmlWriter& column) { write_changes_card(column, changes_of(report)); },
-      [&](HtmlWriter& column) {
-        if (leading != nullptr) write_checks_card(column, report);
-      });
+  if (leading != nullptr) write_checks_card(html, report);
   if (!extras.written_in.empty())
     html.element("span", {{"id", "written-in"}, {"hidden", "hidden"}}, outside(extras.written_in, 1000));
 }

@@ -59,7 +59,7 @@ void write_situations(HtmlWriter& html, const HuntSummary& hunt) {
   TextTable table{{"situation", "seen"}};
   for (const HuntSituation& one : hunt.situations) table.rows.push_back({one.text, frequency_text(one)});
   write_card(html, {"Situations that were seen to happen"}, [&table](HtmlWriter& card) {
-    card.element("p", {{"class", "advice"}}, "The hunt says nothing about a situation that never happened.");
+    card.element("p", {{"class", "advice"}}, "The hunt says nothing about a situation that it has not seen.");
     write_text_table(card, table);
   });
 }
@@ -93,10 +93,15 @@ void write_changes_card(HtmlWriter& html, const Changes& changes) {
   write_card(html, {changes.heading}, [&changes](HtmlWriter& card) {
     card.open("div", {{"class", "checks changes"}}).open("ul");
     for (const ChangeRow& row : changes.rows) {
+      if (row.brief.empty()) continue;
       card.open("li", {{"class", std::string(row.tone)}}).element("b", {}, row.glyph).element("span", {}, row.label);
-      card.value_element("div", {}, row.text).close("li");
+      card.value_element("div", {}, row.brief).close("li");
     }
     card.close("ul").close("div");
+    write_fold(card, "The whole comparison", [&changes](HtmlWriter& fold) {
+      for (const ChangeRow& row : changes.rows)
+        fold.value_element("p", {{"class", "advice"}}, fmt::format("{}: {}", row.label, row.text));
+    });
   });
 }
 

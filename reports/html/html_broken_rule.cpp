@@ -125,14 +125,9 @@ void write_logs_and_message(HtmlWriter& html, const RuleViolation& violation, co
 
 }  // namespace
 
-void write_rule_advice(HtmlWriter& html, const RuleViolation& violation, std::string_view command,
-                       std::string_view note) {
+void write_rule_advice(HtmlWriter& html, const RuleViolation& violation) {
   html.element("p", {{"class", "advice"}}, rule_advice(&violation));
   if (violation.is_guess) html.element("p", {{"class", "caveat"}}, guessed_fields_caveat);
-  if (command.empty()) return;
-  if (note.starts_with("# ")) note.remove_prefix(2);
-  const Command repeat{std::string(command), std::string(note)};
-  write_commands(html, {&repeat, 1});
 }
 
 void write_rule_evidence(HtmlWriter& html, const RuleViolation& violation, const RuleContext& context) {

@@ -17,9 +17,8 @@ struct RuleContext {
   std::string_view heading_tag = "h3";
 };
 
-// The advice, and the command that shows the violation again with a note beside it.
-void write_rule_advice(HtmlWriter& html, const RuleViolation& violation, std::string_view command = {},
-                       std::string_view note = {});
+// Where to look, and whether the meaning of the messages is a guess.
+void write_rule_advice(HtmlWriter& html, const RuleViolation& violation);
 void write_rule_evidence(HtmlWriter& html, const RuleViolation& violation, const RuleContext& context);
 // All of that but the picture of the messages, in a fold.
 void write_rule_fold(HtmlWriter& html, const RuleViolation& violation, const RuleContext& context);

@@ -25,15 +25,18 @@ font-size:13px}
 border-top:1px solid var(--faint)}
 .rows small{color:var(--soft);font-size:13px}
 .finding-links a{color:var(--tone);font-weight:650}
-.topics>li{display:grid;grid-template-columns:8.5em minmax(0,1fr);gap:0 8px;align-items:center}
+.topics>li{display:grid;grid-template-columns:9em minmax(0,1fr);gap:0 8px;align-items:center}
 .topics>li>a{text-decoration:none}
 .topics>li>a:hover{text-decoration:underline}
+.card>.commands .cmd{flex:1 1 0;min-width:0}
 .card>.folds{margin-top:2px}
 .folds>a{margin-top:8px;color:var(--soft);font-size:13px}
 .card details>p,.card>p:not([class]){margin:6px 0;overflow-wrap:anywhere}
 .card details pre{white-space:pre-wrap;overflow-wrap:anywhere}
-.card>.caveat{margin:8px 0;overflow-wrap:anywhere}
+.card>.caveat{margin:8px 0;font-size:13px;overflow-wrap:anywhere}
 .card>.checks{margin-top:4px}
+.checks.changes li{grid-template-columns:22px 8.5em minmax(0,1fr)}
+.checks.changes li>div{grid-column:3}
 )css";
 
 // Such a command names a description or the program by a path from the user's checkout.

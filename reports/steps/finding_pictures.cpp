@@ -4,7 +4,7 @@
 
 #include <algorithm>
 #include <set>
-#include <tuple>
+#include <utility>
 
 #include "finding_title.hpp"
 #include "story.hpp"
@@ -34,6 +34,14 @@ void add_lifelines(StepPicture& picture, std::set<std::string> nodes) {
   picture.nodes.assign(shown.begin(), shown.end());
   std::ranges::stable_sort(picture.nodes, {},
                            [](const std::string& name) { return std::pair(name.starts_with("client"), name.size()); });
+}
+
+// The name of a node keeps its case.
+std::string capitalised_step(std::string text) {
+  for (const std::string_view word : {"the ", "client ", "it "}) {
+    if (text.starts_with(word)) text.front() = static_cast<char>(text.front() - 'a' + 'A');
+  }
+  return text;
 }
 
 PictureRow label_of_step(const FindingAccount::Step& step, bool is_finding) {
@@ -125,7 +133,7 @@ StepPicture picture_of_account(const FindingAccount& account, const std::string&
   for (const FindingAccount::Step& step : std::span(account.steps).subspan(first)) {
     const bool is_finding = &step == &account.steps.back();
     PictureStep& drawn = picture.steps.emplace_back();
-    drawn.text = is_finding && !ending.empty() ? ending : outside(step.text, 600);
+    drawn.text = is_finding && !ending.empty() ? ending : capitalised_step(outside(step.text, 600));
     drawn.time = step.time == no_time ? "" : to_text(step.time.time_since_epoch());
     drawn.is_finding = is_finding;
     const bool has_node = std::ranges::any_of(step.nodes, [](const std::string& node) { return !node.empty(); });
@@ -198,13 +206,15 @@ StepPicture picture_of_run(const ReportInput& input) {
                             repeats_sentence ? finding_title(found.front().detector, found.front().cause) : "");
 }
 
-std::map<std::string, StepPicture> pictures_of_findings(const ReportInput& input) {
-  std::map<std::string, StepPicture> pictures;
-  const std::vector<Finding> found = findings(input);
-  for (const Finding& finding : found) {
-    if (finding.violation) pictures.emplace(finding.cause, picture_of_rule(*finding.violation));
+std::vector<std::pair<std::string, StepPicture>> pictures_of_findings(const ReportInput& input) {
+  std::vector<std::pair<std::string, StepPicture>> pictures;
+  for (const Finding& finding : findings(input)) {
+    if (finding.violation) {
+      pictures.emplace_back(finding.cause, picture_of_rule(*finding.violation));
+    } else if (pictures.empty()) {
+      pictures.emplace_back(finding.cause, picture_of_run(input));
+    }
   }
-  if (!found.empty()) pictures.try_emplace(found.front().cause, picture_of_run(input));
   return pictures;
 }
 

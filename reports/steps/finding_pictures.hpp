@@ -3,9 +3,10 @@
 
 #include <faultline/report.hpp>
 
-#include <map>
 #include <span>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "history/raft/violation.hpp"
 #include "step_picture.hpp"
@@ -21,7 +22,7 @@ StepPicture picture_of_story(std::span<const std::string> story, const SpaceTime
 
 // The account of a live run, or else the story of a simulated one.
 StepPicture picture_of_run(const ReportInput& input);
-// By cause: that of the leading finding, and that of each broken rule.
-std::map<std::string, StepPicture> pictures_of_findings(const ReportInput& input);
+// That of the leading finding, and then that of each other broken rule, with their causes.
+std::vector<std::pair<std::string, StepPicture>> pictures_of_findings(const ReportInput& input);
 
 }  // namespace faultline::reports

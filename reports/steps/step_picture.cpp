@@ -26,14 +26,16 @@ constexpr const char* step_picture_css = R"css(
 .steps>details{margin:0}
 .steps>ol{list-style:none}
 .step,.step-head{display:grid;grid-template-columns:var(--split)}
-.steps>*{--split:minmax(0,36%) minmax(0,1fr)}
-.steps.many-lanes>*{--split:minmax(0,27%) minmax(0,1fr)}
+.steps>*{--split:minmax(0,42%) minmax(0,1fr)}
+.steps.many-lanes>*{--split:minmax(0,31%) minmax(0,1fr)}
 .steps.lanes-0>*{--split:minmax(0,1fr)}
 .step-names,.step-lines{display:grid;grid-template-columns:repeat(var(--lanes),minmax(0,1fr));justify-items:center}
 .step-names{grid-column:-2;align-items:end;text-align:center;padding-bottom:4px}
 .step-text{display:flex;gap:6px;align-self:start;padding:7px 14px 3px 0}
 .step-text>b{flex:none;min-width:1.3em;text-align:right;color:var(--soft);font-weight:400}
-.step-text small{color:var(--soft);font-size:12px;font-weight:400;white-space:nowrap}
+.step-text>span{flex:1;min-width:0}
+.step-text small{color:var(--soft);font-size:12px;font-weight:400}
+.step-text>small{flex:none;padding:1px 0 0 4px}
 .step.found>.step-text,.step.found>.step-text>b{color:var(--bad);font-weight:650}
 .step-rows{grid-column:-2;position:relative;isolation:isolate}
 .step:last-child>.step-rows{padding-bottom:10px}
@@ -44,7 +46,7 @@ constexpr const char* step_picture_css = R"css(
 .step-label{display:flex;align-items:end;text-align:center}
 .step-label::before{content:"";flex:0 calc(100 - 100*var(--middle)) calc(100%*var(--middle))}
 .step-label::after{content:"";flex:0 calc(100*var(--middle)) calc(100% - 100%*var(--middle))}
-.step-label bdi{flex:none;max-width:max(var(--length) - 12px,min(15em,100%));padding:0 3px;background:var(--page)}
+.step-label bdi{flex:none;max-width:max(var(--length) - 12px,min(11em,100%));padding:0 3px;background:var(--page)}
 .step-event bdi,.step-leader bdi,.step-operation bdi{min-width:calc(var(--length) + 30px);padding:2px 9px;
 max-width:max(var(--length) + 30px,min(17em,100%));border:1px solid;border-radius:4px}
 .step-event bdi{color:var(--fault);background:var(--fault-fill)}
@@ -57,8 +59,9 @@ margin-left:calc((var(--first) + .5)*var(--lane) + 2px);border-top:1px solid}
 border-width:1px 1px 0 0;transform:translateX(-1px) rotate(45deg)}
 .step-held{color:var(--unknown)}
 .step-lost{color:var(--soft)}
-.step-lost .step-arrow{border-top-style:dashed;border-right:18px solid transparent;border-image:none}
-.step-lost .step-arrow::after{content:"×";top:-9px;right:-9px;width:auto;height:auto;border:0;transform:none;
+.step-lost .step-arrow{border-color:transparent}
+.step-lost .step-arrow::before{content:"";position:absolute;inset:-1px 18px auto 0;border-top:1px dashed}
+.step-lost .step-arrow::after{content:"×";top:-9px;right:7px;width:auto;height:auto;border:0;transform:none;
 font-size:16px;line-height:16px}
 .step-wrong{color:var(--bad);font-weight:650}
 .step-wrong .step-arrow{border-top-width:2px}
@@ -114,14 +117,22 @@ class StepDrawing {
     html_.close("div").close("div");
   }
 
+  // What a long sentence adds after its first clause is set smaller, so that the steps can be skimmed.
+  void write_step_text(const PictureStep& step, std::size_t number) {
+    constexpr std::size_t longest_plain = 60;
+    const std::string text = outside(step.text, 600);
+    const std::size_t addition = text.size() > longest_plain ? std::min(text.find("; "), text.find(" (")) : text.npos;
+    html_.open("p", {{"class", "step-text"}}).element("b", {}, std::to_string(number)).text(" ");
+    html_.open("span").open("bdi").text(text.substr(0, addition));
+    if (addition != text.npos) html_.element("small", {}, text.substr(addition));
+    html_.close("bdi").close("span");
+    if (!step.time.empty()) html_.text(" ").element("small", {}, outside(step.time, 20));
+    html_.close("p");
+  }
+
   void draw_step(const PictureStep& step, std::size_t number) {
     html_.open("li", {{"class", step.is_finding ? "step found" : "step"}});
-    if (!step.text.empty()) {
-      html_.open("p", {{"class", "step-text"}}).element("b", {}, std::to_string(number)).text(" ");
-      html_.open("span").value(outside(step.text, 600));
-      if (!step.time.empty()) html_.text(" ").element("small", {}, outside(step.time, 20));
-      html_.close("span").close("p");
-    }
+    if (!step.text.empty()) write_step_text(step, number);
     html_.open("div", {{"class", "step-rows"}}).open("span", {{"class", "step-lines"}});
     for (std::size_t lane = 0; lane < lanes_.size(); ++lane) html_.element("i", {}, "");
     html_.close("span");

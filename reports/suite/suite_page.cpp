@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <iterator>
 #include <span>
 
 #include "campaign/campaign_parts.hpp"
@@ -15,6 +16,7 @@
 #include "html/html_broken_rule.hpp"
 #include "html/html_overview.hpp"
 #include "steps/finding_pictures.hpp"
+#include "suite_lines.hpp"
 #include "suite_report.hpp"
 #include "words.hpp"
 
@@ -57,10 +59,16 @@ std::string since_baseline(const SuiteReport& report, const SuiteProblem& proble
 }
 
 std::string page_sentence(const SuiteReport& report) {
-  if (const SuiteProblem* problem = first_new_problem(report))
-    return report.title_of(*problem) + "." + since_baseline(report, *problem);
+  const std::string passed = report.passed_text() + ".";
+  if (const SuiteProblem* problem = first_new_problem(report)) {
+    const std::string earlier = since_baseline(report, *problem);
+    return report.title_of(*problem) + "." + (earlier.empty() ? " " + passed : earlier);
+  }
+  if (const auto further = report.further_findings(); !further.empty())
+    return finding_title(*further.front()) + ". " + passed;
   if (const std::string reason = why_no_pass(report); !reason.empty()) return "This is no pass: " + reason + ".";
-  return "Of " + counted(report.tests.size(), "test") + ", " + report.counts_text() + ".";
+  if (!report.verdict_words().second.empty()) return passed;
+  return report.comparison ? "No test has a finding, so nothing broke since the baseline." : "No test has a finding.";
 }
 
 // Variants with the same result share a row.
@@ -82,7 +90,7 @@ void write_variant_table(HtmlWriter& html, const SuiteTest& test) {
     });
     html.open("tr", {{"class", std::string(words.tone)}}).element("td", {{"class", "mono"}}, join(names, ", "));
     html.open("td").element("b", {}, fmt::format("{} {}", words.glyph, words.text));
-    html.text(" ").value(result.second).close("td").close("tr");
+    html.text(result.second.empty() ? "" : ": ").value(result.second).close("td").close("tr");
   }
   html.close("table");
 }
@@ -146,6 +154,20 @@ void write_problem_links(HtmlWriter& html, const SuiteReport& report, bool are_k
              [&links](HtmlWriter& card) { write_finding_links(card, links); });
 }
 
+FindingLink link_to_run(const CampaignFinding& finding) {
+  const bool is_known = finding.state == FindingState::known;
+  return {is_known ? "unknown" : "bad", finding_title(finding) + (is_known ? " (known)" : ""),
+          outside(finding.id) + " · " + spoken(finding.cause),
+          is_relative_link(finding.page) ? finding.page : "#summary"};
+}
+
+// Without a failed test, these are why the suite fails.
+void write_further_findings(HtmlWriter& html, const SuiteReport& report) {
+  std::vector<FindingLink> links;
+  for (const CampaignFinding* finding : report.further_findings()) links.push_back(link_to_run(*finding));
+  write_card(html, {"New findings"}, [&links](HtmlWriter& card) { write_finding_links(card, links); });
+}
+
 // The words are those of the legend.
 Square square_of_state(SuiteState state) {
   switch (state) {
@@ -203,10 +225,11 @@ void write_test_squares(HtmlWriter& html, const SuiteReport& report) {
   }
   html.close("ul");
   write_state_counts(html, report);
-  const auto in_part = std::ranges::count_if(
-      report.tests, [](const SuiteTest& test) { return test.state() == SuiteState::passed && !test.is_complete(); });
-  if (in_part > 0)
-    html.element("p", {{"class", "advice"}}, fmt::format("Of those that passed, {} ran only in part.", in_part));
+  write_fold(html, "Why some were not tested", [&report](HtmlWriter& fold) {
+    for (const MarkedLine& line : untested_lines(report)) fold.value_element("p", {{"class", "advice"}}, line.text);
+  });
+  for (const std::string& note : report.main_notes)
+    html.value_element("p", {{"class", "advice"}}, spoken(note.substr(0, note.find('\n'))));
   for (const std::string& caveat : report.caveats()) html.value_element("p", {{"class", "caveat"}}, spoken(caveat));
   if (const std::string reason = why_no_pass(report); !reason.empty() && first_new_problem(report) != nullptr)
     html.value_element("p", {{"class", "caveat"}}, "This is no pass: " + reason + ".");
@@ -224,7 +247,7 @@ void write_suite_summary(HtmlWriter& html, const SuiteReport& report) {
     write_problem_links(column, report, false);
   };
   const PageContent rest = [&](HtmlWriter& column) {
-    if (leading != nullptr) tests(column);
+    leading != nullptr ? tests(column) : write_further_findings(column, report);
     write_changes_card(column, suite_changes(report));
     write_problem_links(column, report, true);
   };
@@ -286,12 +309,7 @@ void write_suite_configuration(HtmlWriter& html, const SuiteReport& report) {
   });
   write_card(html, {"The findings of all runs, by id and cause"}, [&report](HtmlWriter& card) {
     std::vector<FindingLink> links;
-    for (const CampaignFinding& finding : report.findings) {
-      const bool is_known = finding.state == FindingState::known;
-      links.push_back({is_known ? "unknown" : "bad", finding_title(finding) + (is_known ? " (known)" : ""),
-                       outside(finding.id) + " · " + spoken(finding.cause),
-                       is_relative_link(finding.page) ? finding.page : "#summary"});
-    }
+    std::ranges::transform(report.findings, std::back_inserter(links), link_to_run);
     write_finding_links(card, links);
     write_known_tables(card, report.findings);
   });

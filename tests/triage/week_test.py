@@ -29,7 +29,7 @@ class Week(WithStore):
         self.assertEqual(list(monday), BUGS)
         self.assertLessEqual(max(finding['faults'] for finding in monday.values()), 3)
         page = html.unescape(re.sub('<[^>]*>', '', self.read('monday/index.html')))
-        self.assertRegex(page, r'(?s)More findings.*What this hunt tested')
+        self.assertRegex(page, r'(?s)What this hunt tested.*More findings')
         self.assertRegex(page, '(n1|the leader) is paused')
 
         table, = (one for one in re.findall(r'(?s)\[\[known\]\].*?why = ""', page) if 'KeyError' in one)

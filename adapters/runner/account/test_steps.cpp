@@ -8,13 +8,30 @@
 #include <array>
 
 #include "nemesis/episodes/situations.hpp"
+#include "nemesis/fields.hpp"
 #include "nemesis/suite/catalogue.hpp"
 
 namespace faultline::runner {
 namespace {
 
-// A test records its steps only as sentences. Those about one node are shown on its lifeline too.
-FindingAccount::Step step_of_test(Instant time, std::string text) {
+// The nodes whose messages the last test before that time has steered.
+std::vector<std::string> gated_nodes(const History& history, Instant end) {
+  std::vector<std::string> nodes;
+  for (const FaultRecord& fault : fault_records(history)) {
+    if (fault.kind_name == "gate" && fault.start.invoked_at <= end)
+      nodes = stored_fields::strings_in<std::vector<std::string>>(fault.resolved.get("nodes"));
+  }
+  return nodes;
+}
+
+std::vector<std::string> unnamed_nodes(std::string text, std::vector<std::string> nodes) {
+  std::ranges::replace(text, ',', ' ');
+  std::erase_if(nodes, [&text](const std::string& node) { return text.find(" " + node + " ") != std::string::npos; });
+  return nodes;
+}
+
+// A test records its steps only as sentences. Those that change a node are shown on its lifeline too.
+FindingAccount::Step step_of_test(Instant time, std::string text, const std::vector<std::string>& nodes) {
   struct Phrase {
     std::string_view words, label;
     bool has_number = false;  // It follows the words, and ends the label.
@@ -31,6 +48,10 @@ FindingAccount::Step step_of_test(Instant time, std::string text) {
                                                   {" takes a snapshot", "snapshot"}});
   const std::string subject = text.substr(0, text.find(' '));
   const std::string_view rest = std::string_view(text).substr(subject.size());
+  if (text.starts_with("Only ") && text.ends_with(" can talk"))
+    return {time, unnamed_nodes(text, nodes), "cut off", text};
+  if (text == "All links are cut") return {time, nodes, "all cut off", text};
+  if (text.starts_with("All nodes ") && text.ends_with(", and start again")) return {time, nodes, "restart", text};
   if (rest.starts_with(" commits ") && rest.ends_with(", and takes a snapshot"))
     return {time, {subject}, "snapshot", std::move(text)};
   for (const Phrase& phrase : phrases) {
@@ -54,10 +75,11 @@ std::optional<PlayedTest> last_test_before(const History& history, Instant end) 
   if (records.empty() || !records.back().episode.is_scripted()) return std::nullopt;
 
   const ComposedEpisode& episode = records.back().episode;
+  const std::vector<std::string> nodes = gated_nodes(history, end);
   PlayedTest played;
   for (auto [time, text] : records.back().test_steps) {
     if (text.ends_with('.')) text.pop_back();
-    if (time <= end) played.steps.push_back(step_of_test(time, std::move(text)));
+    if (time <= end) played.steps.push_back(step_of_test(time, std::move(text), nodes));
   }
   if (!episode.walk.empty()) {
     played.about = {"The walk",
