@@ -32,6 +32,26 @@ std::vector<WrittenTab> tabs_with_content(const PageFrame& frame) {
   return tabs;
 }
 
+void write_head(HtmlWriter& html, const PageFrame& frame) {
+  const std::string css = style_sheet() + frame.css;
+  const std::string policy = fmt::format(
+      "default-src 'none'; script-src 'sha256-{}'; style-src 'sha256-{}'; img-src data:; base-uri 'none'; "
+      "form-action 'none'; require-trusted-types-for 'script'; trusted-types 'none'",
+      base64(sha256(frame.script)), base64(sha256(css)));
+  const std::string icon =
+      "data:image/svg+xml,%3Csvg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 16 16'%3E%3Ccircle cx='8' cy='8' "
+      "r='7' fill='%23" +
+      light_colour(frame.tone) + "'/%3E%3C/svg%3E";
+  html.open("head").empty("meta", {{"charset", "utf-8"}}).line_break();
+  html.empty("meta", {{"http-equiv", "Content-Security-Policy"}, {"content", policy}}).line_break();
+  html.element("title", {}, frame.title + " · Faultline").line_break();
+  html.empty("meta", {{"name", "viewport"}, {"content", "width=device-width, initial-scale=1"}});
+  html.empty("meta", {{"name", "color-scheme"}, {"content", "light dark"}});
+  html.empty("meta", {{"name", "referrer"}, {"content", "no-referrer"}}).line_break();
+  html.empty("link", {{"rel", "icon"}, {"href", icon}}).line_break();
+  html.style(css).close("head").line_break();
+}
+
 void write_subject(HtmlWriter& html, const std::vector<std::string>& parts) {
   html.open("p", {{"class", "subject"}});
   std::string_view separator;
@@ -59,25 +79,6 @@ void write_page_header(HtmlWriter& html, const PageFrame& frame, const std::vect
 
 }  // namespace
 
-void write_head(HtmlWriter& html, const Head& head) {
-  const std::string policy = fmt::format(
-      "default-src 'none'; script-src 'sha256-{}'; style-src 'sha256-{}'; img-src data:; base-uri 'none'; "
-      "form-action 'none'; require-trusted-types-for 'script'; trusted-types 'none'",
-      base64(sha256(head.script)), base64(sha256(head.css)));
-  const std::string icon =
-      "data:image/svg+xml,%3Csvg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 16 16'%3E%3Ccircle cx='8' cy='8' "
-      "r='7' fill='%23" +
-      light_colour(head.tone) + "'/%3E%3C/svg%3E";
-  html.open("head").empty("meta", {{"charset", "utf-8"}}).line_break();
-  html.empty("meta", {{"http-equiv", "Content-Security-Policy"}, {"content", policy}}).line_break();
-  html.element("title", {}, head.title).line_break();
-  html.empty("meta", {{"name", "viewport"}, {"content", "width=device-width, initial-scale=1"}});
-  html.empty("meta", {{"name", "color-scheme"}, {"content", "light dark"}});
-  html.empty("meta", {{"name", "referrer"}, {"content", "no-referrer"}}).line_break();
-  html.empty("link", {{"rel", "icon"}, {"href", icon}}).line_break();
-  html.style(head.css).close("head").line_break();
-}
-
 PageContent plain_sentence(std::string text) {
   return [text = std::move(text)](HtmlWriter& html) { html.text(text); };
 }
@@ -85,7 +86,7 @@ PageContent plain_sentence(std::string text) {
 void open_page(HtmlWriter& html, const PageFrame& frame) {
   std::vector<WrittenTab> tabs = tabs_with_content(frame);
   html.doctype().open("html", {{"lang", "en"}}).line_break();
-  write_head(html, {frame.title + " · Faultline", frame.tone, style_sheet() + frame.css, frame.script});
+  write_head(html, frame);
   html.open("body", {{"class", "framed"}}).line_break();
   write_page_header(html, frame, tabs);
   html.open("main", {{"data-folder", outside(frame.folder, 1000)}, {"id", "main"}});

@@ -71,10 +71,4 @@ void write_fold(HtmlWriter& html, std::string_view summary, const PageContent& c
 void write_commands(HtmlWriter& html, std::span<const Command> commands, std::string_view directory = {});
 inline constexpr std::string_view in_page_directory = "Run it in the directory of this page.";
 
-// The head alone. The policy allows this style and this script, and the browser's tab shows the tone's colour.
-struct Head {
-  std::string_view title, tone, css, script;
-};
-void write_head(HtmlWriter& html, const Head& head);
-
 }  // namespace faultline::reports

@@ -22,9 +22,6 @@ code,.mono,.cmd,.op-text{font-family:ui-monospace,SFMono-Regular,Menlo,Consolas,
 bdi{unicode-bidi:isolate}
 a{color:inherit}
 :focus-visible{outline:2px solid var(--focus);outline-offset:2px}
-.verdict{display:flex;flex-wrap:wrap;align-items:baseline;gap:2px 14px;border-left:6px solid var(--tone);padding:3px 0 4px 15px}
-.verdict h1{color:var(--tone)}
-.verdict p{color:var(--soft)}
 .bad{--tone:var(--bad)}.good{--tone:var(--good)}.unknown{--tone:var(--unknown)}.broken{--tone:var(--broken)}
 .sentence{font-size:20px;line-height:1.38;margin:12px 0;max-width:72em;overflow-wrap:anywhere;text-wrap:pretty}
 .sentence code{background:var(--code);border-radius:4px;padding:1px 6px;font-size:.88em;box-decoration-break:clone;-webkit-box-decoration-break:clone}
@@ -87,7 +84,7 @@ details pre{background:var(--panel);border:1px solid var(--line);border-radius:6
 .untested{--tone:var(--soft)}
 .caveat{border-left:3px solid var(--unknown);padding-left:10px;margin-bottom:10px}
 .story{padding-left:2em}.story li{margin:3px 0}
-.verdict>*,h2,h3,li{overflow-wrap:anywhere}
+h2,h3,li{overflow-wrap:anywhere}
 .figures td+td{overflow-wrap:normal}
 .figures th.num{white-space:normal}.figures :is(td,th).num{padding:4px 0 4px 14px}
 .figures td small{display:block;color:var(--soft);font-size:12.5px}

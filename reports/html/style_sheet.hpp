@@ -5,9 +5,9 @@
 
 namespace faultline::reports {
 
-// Of a report.
+// Of a page in the frame.
 std::string style_sheet();
-// What every page has: colours, headings, tables, the verdict's header, print. Others add their own rules.
+// What every page has: colours, headings, tables, print. Others add their own rules.
 std::string page_style();
 
 }  // namespace faultline::reports

@@ -19,6 +19,11 @@ add_test(NAME browser.a_stale_read_is_explained
 set_tests_properties(browser.a_stale_read_is_explained PROPERTIES FIXTURES_REQUIRED node_modules SKIP_RETURN_CODE ${skipped} TIMEOUT 300
                      PROCESSORS 2)
 
+add_test(NAME browser.first_screens COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/first_screen_test.sh"
+         "$<TARGET_FILE:reports_test>" "${web}" "${CMAKE_BINARY_DIR}/browser-first-screens")
+set_tests_properties(browser.first_screens PROPERTIES FIXTURES_REQUIRED node_modules SKIP_RETURN_CODE ${skipped}
+                     TIMEOUT 300 PROCESSORS 2)
+
 add_test(NAME browser.site COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/site_test.sh" "$<TARGET_FILE:faultline>" "${web}"
                                    "${PROJECT_SOURCE_DIR}/tests/adapters/cli/old-run" "${CMAKE_BINARY_DIR}/browser-site")
 set_tests_properties(browser.site PROPERTIES FIXTURES_REQUIRED node_modules SKIP_RETURN_CODE ${skipped} TIMEOUT 900 PROCESSORS 2)

@@ -41,6 +41,7 @@ for (const path of process.argv.slice(2)) {
     painted.push(times.painted);
     verdict.push(times.first);
     heap.push(times.heap);
+    await page.evaluate(() => { location.hash = 'history'; });
     const spent = await page.locator('.lanes').count() > 0 ? await redraws(page) : [0];
     worst.push(Math.max(...spent));
     middle.push(median(spent));

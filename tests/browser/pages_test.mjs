@@ -36,25 +36,29 @@ const hash = page => page.evaluate(() => decodeURIComponent(location.hash));
 const violations = page => page.evaluate(async () => (await window.axe.run(document, {resultTypes: ['violations']})).violations
   .map(v => `${v.id}: ${v.nodes.map(n => n.target.join(' ') + ' ' + n.failureSummary).join('; ')}`));
 
-const judged = ['empty', 'hostile', 'many', 'nodes', 'not-checked-yet', 'sized-10000', 'stale-read', 'valid'];
+const judged = ['empty', 'hostile', 'many', 'nodes', 'not-checked-yet', 'sized-10000', 'stale-read', 'survived', 'valid'];
+const inHistory = {hash: '#history'};
 
 for (const name of names) {
   await claim(`${name}: opens without a word or a request${judged.includes(name) ? '; axe-core finds nothing in light and dark' : ''}`, async () => {
     await using(name, {}, async page => {
-      if (name !== 'empty') assert.equal(await page.locator('#history').isVisible(), true);
+      if (name !== 'empty') assert.equal(await page.locator('#whole-history:not([hidden]) .lanes').count(), 1);
       if (!judged.includes(name)) return;
       await page.evaluate(axe);
       for (const colorScheme of ['light', 'dark']) {
         await page.emulateMedia({colorScheme});
-        await settle(page);
-        assert.deepEqual(await violations(page), [], colorScheme);
+        for (const tab of await page.locator('.tabs a').all()) {
+          await tab.click();
+          await settle(page);
+          assert.deepEqual(await violations(page), [], `${colorScheme}, ${await tab.innerText()}`);
+        }
       }
     });
   });
 }
 
 await claim('axe-core would find something: a button without a name, text too pale', async () => {
-  await using('sized-10', {}, async page => {
+  await using('sized-10', inHistory, async page => {
     await page.evaluate(axe);
     await page.evaluate(() => {
       const button = document.querySelector('.tools button');
@@ -72,12 +76,12 @@ await claim('axe-core would find something: a button without a name, text too pa
 await claim('with scripts off every page says the same, and shows its evidence', async () => {
   for (const name of ['stale-read', 'unknown', 'wide-and-deep', 'hostile']) {
     let spoken;
-    const read = page => page.evaluate(() => ['h1', '#contradiction', '.candidates', '.commands'].map(where =>
+    const read = page => page.evaluate(() => ['h1', '#contradiction', '.candidates', '#reproduce > .commands'].map(where =>
       [...document.querySelectorAll(where)].map(e => e.innerText.replace(/\bcopy\b/g, '').replace(/\s+/g, ' ').trim()).join('|')).join('\n'));
     await using(name, {}, async page => { spoken = await read(page); });
     await using(name, {script: false}, async page => {
       assert.equal(await read(page), spoken);
-      assert.equal(await page.locator('#history').isVisible(), false);
+      assert.equal(await page.locator('#whole-history').isVisible(), false);
     });
   }
 });
@@ -85,7 +89,7 @@ await claim('with scripts off every page says the same, and shows its evidence',
 await claim('verdict, sentence, picture, prefix and first command need no scrolling at 1240 x 700', async () => {
   for (const name of ['stale-read', 'lost-update', 'double-apply', 'two-holders', 'fallback', 'nodes']) {
     await using(name, {}, async page => {
-      for (const where of ['h1', '#contradiction', '.facts', 'figure svg.wide', 'tr[data-step="1"]', '.candidates', '.cmd']) {
+      for (const where of ['h1', '#contradiction', '.when', 'figure svg.wide', 'tr[data-step="1"]', '.candidates', '.cmd']) {
         const box = await page.locator(where).first().boundingBox();
         assert.ok(box && box.y + Math.min(box.height, 300) <= 700, `${name}: ${where} ends at ${box && box.y + box.height}`);
       }
@@ -95,22 +99,24 @@ await claim('verdict, sentence, picture, prefix and first command need no scroll
 
 await claim('hostile texts stay text: no element of theirs, nothing runs', async () => {
   await using('hostile', {}, async page => {
-    for (const opened of await page.locator('summary').all()) await opened.click();
+    for (const opened of await page.locator('#summary summary').all()) await opened.click();
+    await page.click('.tabs a[href="#history"]');
     await page.locator('.lanes').focus();
     await page.keyboard.press('j');
     await settle(page);
     assert.equal(await page.locator('img').count(), 0);
     assert.equal(await page.locator('script').count(), 1);
     assert.ok((await page.locator('.pins').innerText()).includes('</script><script>alert(1)</script>'));
-    assert.ok((await page.locator('.log').innerText()).includes('</script><script>alert(1)</script>'));
+    assert.ok((await page.locator('#history .log').innerText()).includes('</script><script>alert(1)</script>'));
+    assert.ok((await page.locator('#logs .log').textContent()).includes('</script><script>alert(1)</script>'));
     assert.ok((await page.locator('.keys').innerText()).includes('</script>'));
   });
 });
 
 await claim('keyboard: zoom, move, faults, operations, search, help and escape, kept in the link', async () => {
-  await using('sized-10000', {}, async page => {
+  await using('sized-10000', inHistory, async page => {
     await page.locator('.lanes').focus();
-    assert.equal(await hash(page), '');
+    assert.equal(await hash(page), '#history');
     for (const key of ['+', '+', 'ArrowRight', ']', 'j']) await page.keyboard.press(key);
     await settle(page);
     const link = await hash(page);
@@ -138,7 +144,7 @@ await claim('keyboard: zoom, move, faults, operations, search, help and escape, 
     await page.keyboard.press('Escape');
     await page.keyboard.press('0');
     await settle(page);
-    assert.equal(await hash(page), '');
+    assert.equal(await hash(page), '#history');
   });
 });
 
@@ -155,7 +161,7 @@ await claim('a link leads back to the same key, window and pins', async () => {
 });
 
 await claim('a brush over the overview chooses the window; a drag moves it; a click pins', async () => {
-  await using('sized-10000', {}, async page => {
+  await using('sized-10000', inHistory, async page => {
     const overview = page.locator('.overview'), lanes = page.locator('.detail');
     await overview.scrollIntoViewIfNeeded();
     const box = await overview.boundingBox();
@@ -183,7 +189,7 @@ await claim('a brush over the overview chooses the window; a drag moves it; a cl
 });
 
 await claim('the table mirrors the canvas: every operation in the window, as recorded', async () => {
-  await using('nodes', {}, async page => {
+  await using('nodes', inHistory, async page => {
     await page.locator('.mirror-details summary').click();
     await settle(page);
     const rows = (await page.locator('.mirror tbody tr').allInnerTexts()).map(text => text.split('\t').slice(0, 4).join(' | '));
@@ -210,7 +216,7 @@ await claim('the prefix steps by arrows, table and timeline together, and its st
 });
 
 await claim('a valid page steps through its legal order', async () => {
-  await using('ordered', {}, async page => {
+  await using('ordered', inHistory, async page => {
     await page.locator('summary', {hasText: 'A legal order'}).click();
     await page.locator('figure.picture').first().focus();
     await page.keyboard.press('Home');
@@ -228,18 +234,18 @@ await claim('a command is copied, or selected where there is no clipboard', asyn
 });
 
 await claim('terms, clock offsets and logs stand on the same axis', async () => {
-  await using('nodes', {}, async page => {
+  await using('nodes', inHistory, async page => {
     assert.equal(await page.locator('canvas.strip').count(), 2);
-    assert.equal(await page.locator('.log > div').count(), 5);
+    assert.equal(await page.locator('#history .log > div').count(), 5);
     await page.locator('.lanes').focus();
     for (let i = 0; i < 3; ++i) await page.keyboard.press('+');
     await settle(page);
-    assert.ok(await page.locator('.log > div').count() < 5);
+    assert.ok(await page.locator('#history .log > div').count() < 5);
   });
 });
 
 await claim('a failing key is drawn even when all of a million operations are in sight', async () => {
-  await using('sized-1000000', {}, async page => {
+  await using('sized-1000000', inHistory, async page => {
     assert.equal(await page.locator('.keys button').nth(1).innerText().then(text => text.includes('invalid')), true);
     const red = await page.evaluate(() => {
       const canvas = document.querySelector('canvas.overview');

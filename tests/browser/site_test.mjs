@@ -89,7 +89,8 @@ await claim('a telephone shows it without scrolling sideways', async () => {
 await claim('a report opens in its sandbox, with its history drawn', async () => {
   await page.goto(`${url}runs/register/20261120T100000Z/report.html`);
   await page.waitForFunction(() => document.documentElement.dataset.painted !== undefined);
-  assert.equal(await page.locator('#history').isVisible(), true);
+  await page.click('.tabs a[href="#history"]');
+  await page.waitForSelector('#whole-history canvas.detail');
   assert.equal(await page.evaluate(() => self.origin), 'null');
 });
 await claim('nothing was said on the console, nobody else was asked', async () => assert.deepEqual(said, []));

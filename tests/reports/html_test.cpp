@@ -1,6 +1,7 @@
 // The page as a document: well-formed, accessible in structure, consistent with verdict.json, and closed to everything outside.
 #include "history/base/sha256.hpp"
 #include "markup.hpp"
+#include "reports/html/page_commands.hpp"
 #include "reports/html/style_sheet.hpp"
 #include "reports/story.hpp"
 #include "samples.hpp"
@@ -60,8 +61,8 @@ TEST(Html, SameInputSameBytes) {
 }
 
 TEST(Html, LoadsNothingAndItsPolicyNamesTheStyleSheet) {
-  const std::set<std::string> banned{"iframe", "object", "embed", "img",   "form", "base",
-                                     "a",      "audio",  "video", "image", "use",  "foreignObject"};
+  const std::set<std::string> banned{"iframe", "object", "embed", "img", "form",         "base",
+                                     "audio",  "video",  "image", "use", "foreignObject"};
   for (const Page& page : sample_pages()) {
     for (const Element& e : page.document.elements) {
       EXPECT_FALSE(banned.contains(e.tag)) << page.name << " has " << e.tag;
@@ -70,7 +71,8 @@ TEST(Html, LoadsNothingAndItsPolicyNamesTheStyleSheet) {
         EXPECT_FALSE(name.starts_with("on")) << page.name << " " << name;
         EXPECT_NE(name, "src") << page.name;
         if (name == "href") {
-          EXPECT_TRUE(value.starts_with("data:image/svg+xml,")) << page.name;
+          const bool leads_into_page = value.starts_with('#') && page.document.by_id(value.substr(1)) != nullptr;
+          EXPECT_TRUE(leads_into_page || value.starts_with("data:image/svg+xml,")) << page.name << " " << value;
         }
       }
     }
@@ -136,7 +138,7 @@ TEST(Html, LandmarksHeadingsAndReferencesAreInOrder) {
       if (e.tag == "section") {
         EXPECT_FALSE(attribute(e, "aria-labelledby").empty()) << page.name;
       }
-      if (e.tag == "svg") {
+      if (e.tag == "svg" && e.path.back() != "svg") {
         EXPECT_EQ(attribute(e, "role"), "img") << page.name;
         EXPECT_FALSE(attribute(e, "aria-labelledby").empty()) << page.name;
       }
@@ -204,7 +206,7 @@ TEST(Html, OfferedCommandsAreThoseOfTheStory) {
       if (e.tag == "code" && has_class(e, "cmd")) shown.push_back(e.text);
     }
     std::vector<std::string> wanted;
-    for (const reports::Command& command : reports::commands(page.input)) wanted.push_back(command.line);
+    for (const reports::Command& command : reports::page_commands(page.input).commands) wanted.push_back(command.line);
     EXPECT_EQ(shown, wanted) << page.name;
     const bool replays = std::any_of(shown.begin(), shown.end(),
                                      [](const std::string& c) { return c.find("replay") != std::string::npos; });

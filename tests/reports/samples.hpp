@@ -23,6 +23,14 @@ std::vector<Sample> pages();
 // So many operations by 50 workers on 20 keys under faults, and one read of a value nobody wrote near the end.
 // REQUIRES: at least 10.
 Sample sized(std::size_t operations);
+// 30 s of three nodes with four faults. Two of those stop the cluster, and it stops once more by itself.
+Sample survived();
+// An hour with 450 faults, on nodes with long names.
+Sample long_run(std::size_t nodes);
+// A command upgrades two of three members, which answer HTTP 500 meanwhile.
+Sample deployment();
+// 200 writes without nodes or times. Those during a partition fail.
+Sample without_times();
 // A stale read whose every text, from key to file name, is `text`.
 Sample hostile(const std::string& text);
 // A read misses a write, which a later one sees or not.

@@ -30,6 +30,13 @@ TEST(Samples, EveryKindYieldsACompletePage) {
   write(samples::hostile("</script><script>alert(1)</script><img src=x onerror=alert(2)>"));
 }
 
+TEST(Samples, SoDoRunsOverTime) {
+  write(samples::survived());
+  write(samples::long_run(9));
+  write(samples::deployment());
+  write(samples::without_times());
+}
+
 TEST(Samples, SoDoHistoriesOfAnySize) {
   for (const std::size_t operations : {10, 10'000}) write(samples::sized(operations));
   if (std::getenv("FL_SAMPLES") != nullptr) {

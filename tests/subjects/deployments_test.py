@@ -131,5 +131,5 @@ class Manual(Rows):
         for row in rows:
             self.assertIn(row, self.said)
         page = self.read('kv/runs/latest/report.html')
-        self.assertRegex(page, '(?s)1.0 → 1.1.*3 of 3 voters.*<svg')
+        self.assertRegex(page, '(?s)3 of 3 voters.*<svg.*1.0 → 1.1')
         self.assertEqual(re.findall(r'data-lane="([^"]+)"', page)[:4], ['command', 'n1', 'n2', 'n3'])

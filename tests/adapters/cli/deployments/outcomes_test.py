@@ -48,9 +48,9 @@ class Outcomes(RunningEtcd):
         self.expect(f'{ONE} --cluster --max-outage 7s -- sh roll', 1, 'Did not recover m2')
         self.assertIn('✓ No outage is longer than 7 s', self.said)
         page = self.read('runs/latest/report.html')
-        self.assertLess(page.index('class="properties"'), page.index('<svg'))
+        self.assertLess(page.index('<svg'), page.index('class="checks"'))
         lanes = dict(re.findall(r'data-lane="([^"]+)"(.*)', page))
-        self.assertEqual([name for name, spans in lanes.items() if '<title>away' in spans], ['m2', 'm3'])
+        self.assertEqual([name for name, spans in lanes.items() if re.search('<title>not serving[^<]*onnect', spans)], ['m2', 'm3'])
         self.assertEqual(list(lanes)[:2], ['command', 'm1'])
 
     def test_real_what_cannot_pass_is_refused_before_the_command(self) -> None:
