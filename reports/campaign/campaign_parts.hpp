@@ -15,8 +15,6 @@
 
 namespace faultline::reports {
 
-std::string hunt_for_terminal(const CampaignReport& report);
-
 // campaign_tables.cpp
 
 // An item of a <dl>.

@@ -225,7 +225,7 @@ void write_suite_summary(HtmlWriter& html, const SuiteReport& report) {
   };
   const PageContent rest = [&](HtmlWriter& column) {
     if (leading != nullptr) tests(column);
-    write_changes_card(column, changes_of(report.comparison, report.findings));
+    write_changes_card(column, suite_changes(report));
     write_problem_links(column, report, true);
   };
   write_columns(html, leading != nullptr ? ColumnWidths::wide_and_narrow : ColumnWidths::even,

@@ -17,6 +17,7 @@
 #include "options/units.hpp"
 #include "print.hpp"
 #include "recorded/renew_reports.hpp"
+#include "reports/words.hpp"
 #include "suite/suite_directory.hpp"
 
 namespace faultline::cli {
@@ -112,7 +113,8 @@ Result<CampaignReport> merge_matrices(const campaign::Matrix& matrix, const std:
   const auto placed = in_order(matrix, parts.value());
   if (!placed) return placed.error();
   if (auto prepared = prepare_merged(pages.out, matrix, toml); !prepared) return prepared.error();
-  console.phase("merge", fmt::format("{} runs from {} directories", placed.value().size(), parts.value().size()));
+  console.phase("merge", reports::counted(placed.value().size(), "run") + " from " +
+                             reports::counted(parts.value().size(), "directory", "directories"));
   for (const auto& written : {copy_kept(matrix, parts.value(), placed.value(), pages.out),
                               write_results(matrix, parts.value(), placed.value(), pages.out)}) {
     if (!written) return written.error();
@@ -124,10 +126,10 @@ Result<CampaignReport> merge_shards_of_hunt(campaign::Matrix matrix, const std::
                                             const std::vector<std::string>& folders, campaign::CampaignPages pages,
                                             Console& console) {
   if (auto prepared = prepare_merged(pages.out, matrix, toml); !prepared) return prepared.error();
-  const auto state = merge_hunts(matrix, folders, pages);
-  if (!state) return state.error();
-  if (!state.value().is_finished) pages.stopped = "A shard is missing, or did not use up its budget.";
-  return write_hunt_pages(matrix, state.value(), pages, console);
+  const auto merged = merge_hunts(matrix, folders, pages);
+  if (!merged) return merged.error();
+  pages.stopped = merged.value().why_unfinished;
+  return write_hunt_pages(matrix, merged.value().state, pages, console);
 }
 
 }  // namespace
