@@ -18,6 +18,8 @@ struct PropertyMark {
   std::string_view glyph, tone;
 };
 PropertyMark mark_of(const Property& property);
+
+inline constexpr std::string_view not_tested_label = "not tested: ", excused_label = "not a finding: ";
 // What stands beside its claim, line by line: the findings, the evidence, what was not tested, and what was excused.
 std::vector<std::string> property_details(const Property& property);
 
