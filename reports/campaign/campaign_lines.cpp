@@ -9,6 +9,7 @@
 
 #include "finding_title.hpp"
 #include "history/base/phrases.hpp"
+#include "properties/property_list.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {
@@ -135,9 +136,11 @@ std::vector<MarkedLine> old_finding_lines(const CampaignReport& report) {
   lines.reserve(titles_by_issue.size());
   for (const auto& [issue, titles] : titles_by_issue)
     lines.push_back({"✗", fmt::format("{} ({})", join(titles, ". "), issue), titles.size()});
-  for (const CampaignFinding* finding : findings_in(report, FindingGroup::accepted))
-    lines.push_back(
-        {"–", fmt::format("Known: {} (accepted until {})", finding_title(*finding), outside(finding->until))});
+  for (const CampaignFinding* finding : findings_in(report, FindingGroup::accepted)) {
+    const MatchedIssue issue = matched_issue(*finding);
+    const std::string note = issue.name.empty() ? "accepted until " + finding->until : issue.name + ", " + issue.fix;
+    lines.push_back({"–", fmt::format("Known: {} ({})", finding_title(*finding), outside(note))});
+  }
   return lines;
 }
 
@@ -150,7 +153,7 @@ std::vector<MarkedLine> check_counts(const std::vector<Property>& checks) {
     const std::string amount = counts.empty() ? counted(number, "check") : grouped(number);
     if (number > 0) counts.push_back({glyph, fmt::format("{} {}", amount, words)});
   };
-  add("✓", count(Property::State::held), "held");
+  add("✓", count(Property::State::held), "passed");
   add("✗", count(Property::State::broken), "failed");
   add("–", count(Property::State::not_tested), "not tested");
   return counts;
@@ -166,6 +169,9 @@ std::vector<MarkedLine> limit_lines(const CampaignReport& report, const std::vec
   if (report.hunt) add_coverage_lines(lines, *report.hunt, checks);
   add_goal_lines(lines, checks, /*are_required=*/false);
   add_check_lines(lines, checks, /*are_required=*/false);
+  // Such a failure of a node can hide a bug.
+  for (const std::string& failure : campaign_excuses(report))
+    lines.push_back({"–", std::string(excused_label) + failure});
   return lines;
 }
 
