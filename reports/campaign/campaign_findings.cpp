@@ -76,8 +76,10 @@ std::string circumstances_of(const CampaignReport& report, const CampaignFinding
   if (finding.is_regression)
     sentences.emplace_back(
         "This cause is known, but is not expected in these tests, which kept failing when repeated.");
-  for (const std::string& cause : finding.only_with)
-    sentences.push_back("Seen only together with this failure of a node: " + outside(cause) + ".");
+  for (const std::string& cause : finding.only_with) {
+    if (cause != finding.cause)
+      sentences.push_back("Seen only together with this failure of a node: " + outside(cause) + ".");
+  }
   return join(sentences, " ");
 }
 

@@ -83,9 +83,7 @@ std::vector<std::pair<std::string, std::string>> tested_amounts(const CampaignRe
   amounts.emplace_back("Workloads", share_text(run.size(), planned.size()));
   const auto& faults = report.coverage.faults;
   const auto effective = std::ranges::count_if(faults, [](const auto& fault) { return fault.second.bit > 0; });
-  if (!faults.empty())
-    amounts.emplace_back("Kinds of faults that took effect",
-                         share_text(static_cast<std::size_t>(effective), faults.size()));
+  if (!faults.empty()) amounts.emplace_back("Kinds of faults that took effect", std::to_string(effective));
   amounts.emplace_back("Operations", grouped(report.coverage.operations));
   return amounts;
 }
@@ -124,12 +122,15 @@ void write_campaign_summary(HtmlWriter& html, const CampaignReport& report, cons
     const char* subject = report.hunt ? "hunt" : "campaign";
     write_card(column, {fmt::format("What this {} tested", report.nights.empty() ? subject : "night")},
                [&report](HtmlWriter& card) { write_what_was_tested(card, report); });
-    write_changes_card(column, changes_of(report));
     // With earlier nights, each finding has its row below.
     if (extras.trends.empty() || campaign_counts(report).fresh > 1) write_other_finding_links(column, report);
   };
+  // Without anything to fix, the last nights are the news.
+  const bool is_quiet = leading == nullptr && campaign_exit_code(report) == 0;
+  if (is_quiet) write_last_nights(html, report, extras.trends);
   write_columns(html, ColumnWidths::wide_and_narrow, news, tested);
-  write_last_nights(html, report, extras.trends);
+  if (!is_quiet) write_last_nights(html, report, extras.trends);
+  write_changes_card(html, changes_of(report));
   if (leading != nullptr) write_checks_card(html, report);
   if (!extras.written_in.empty())
     html.element("span", {{"id", "written-in"}, {"hidden", "hidden"}}, outside(extras.written_in, 1000));
@@ -171,7 +172,7 @@ std::string render_campaign_page(const CampaignReport& report, const CampaignExt
        .verdict = headline,
        .sentence = plain_sentence(campaign_page_sentence(report)),
        .tabs = {{"summary", "Summary", [&](HtmlWriter& html) { write_campaign_summary(html, report, extras); }},
-                {"findings", leading_finding(report) == nullptr ? "Known findings" : "More findings", findings_tab},
+                {"findings", "Other findings", findings_tab},
                 {"runs", "Runs", [&report](HtmlWriter& html) { write_runs_tab(html, report); }},
                 {"coverage", "Coverage", [&report](HtmlWriter& html) { write_campaign_coverage(html, report); }},
                 {"configuration", "Configuration", configuration}},

@@ -95,12 +95,12 @@ PictureStep step_of_sentence(std::string_view sentence) {
   const std::size_t bracket = sentence.rfind(". (");
   const bool is_timed = bracket != std::string_view::npos && sentence.ends_with("s)") && sentence.size() - bracket < 16;
   if (!is_timed) return {.text = without_full_stop(outside(sentence, 600))};
-  return {.text = outside(sentence.substr(0, bracket), 600),
+  return {.text = capitalised_step(outside(sentence.substr(0, bracket), 600)),
           .time = outside(sentence.substr(bracket + 3, sentence.size() - bracket - 4))};
 }
 
 PictureRow label_of_simulated_step(const SpaceTime::Step& step, const SpaceTime& end) {
-  if (step.is_violation) return {DrawnKind::event, {step.node}, "violation", true};
+  if (step.is_violation) return {DrawnKind::event, {step.node}, "finding", true};
   const auto span = std::ranges::find_if(
       end.spans, [&step](const SpaceTime::Span& one) { return one.node == step.node && one.from == step.time; });
   if (span == end.spans.end()) return {DrawnKind::operation, {step.node}, std::to_string(step.number)};
@@ -182,7 +182,13 @@ StepPicture picture_of_story(std::span<const std::string> story, const SpaceTime
     if (step.number <= first || step.number > story.size()) continue;
     PictureStep& drawn = picture.steps[step.number - first - 1];
     drawn.is_finding = step.is_violation;
-    if (!step.node.empty()) drawn.rows.push_back(label_of_simulated_step(step, end));
+    const bool repeats_label = previous != nullptr && previous->node == step.node && previous->time == step.time;
+    if (!step.node.empty() && (step.is_violation || !repeats_label))
+      drawn.rows.push_back(label_of_simulated_step(step, end));
+    // A partition is a step of no node in particular.
+    const std::string subject = drawn.text.substr(0, drawn.text.find(" is cut off from "));
+    if (step.node.empty() && std::ranges::count(end.nodes, subject) > 0)
+      drawn.rows.push_back({DrawnKind::event, {subject}, "cut off"});
     if (previous != nullptr) {
       for (PictureRow& row : simulated_arrows(end, previous->time, step))
         picture.steps[previous->number - first - 1].rows.push_back(std::move(row));

@@ -27,12 +27,13 @@ constexpr const char* step_picture_css = R"css(
 .steps>ol{list-style:none}
 .step,.step-head{display:grid;grid-template-columns:var(--split)}
 .steps>*{--split:minmax(0,42%) minmax(0,1fr)}
+.steps:where(:not(:has(.step-text>small)))>*{--split:minmax(0,33%) minmax(0,1fr)}
 .steps.many-lanes>*{--split:minmax(0,31%) minmax(0,1fr)}
 .steps.lanes-0>*{--split:minmax(0,1fr)}
 .step-names,.step-lines{display:grid;grid-template-columns:repeat(var(--lanes),minmax(0,1fr));justify-items:center}
 .step-names{grid-column:-2;align-items:end;text-align:center;padding-bottom:4px}
 .step-text{display:flex;gap:6px;align-self:start;padding:7px 14px 3px 0}
-.step-text>b{flex:none;min-width:1.3em;text-align:right;color:var(--soft);font-weight:400}
+.step-text>b{flex:none;min-width:1.4em;text-align:right;color:var(--soft);font-weight:400}
 .step-text>span{flex:1;min-width:0}
 .step-text small{color:var(--soft);font-size:12px;font-weight:400}
 .step-text>small{flex:none;padding:1px 0 0 4px}

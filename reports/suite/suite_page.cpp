@@ -24,6 +24,9 @@ namespace faultline::reports {
 namespace {
 
 constexpr const char* suite_rules = R"css(
+#all-tests{columns:2 480px;column-gap:var(--gap);padding-top:var(--gap)}
+#all-tests>.tab-title{column-span:all}
+#all-tests>.card{margin:0 0 var(--gap);break-inside:avoid}
 .test{margin:0;border-top:1px solid var(--faint)}
 .test>summary{display:flex;gap:8px;align-items:baseline;padding:4px 0;color:var(--text);font-size:14px}
 .test>summary b{flex:none;width:1.1em;color:var(--tone)}
@@ -67,8 +70,11 @@ std::string page_sentence(const SuiteReport& report) {
   if (const auto further = report.further_findings(); !further.empty())
     return finding_title(*further.front()) + ". " + passed;
   if (const std::string reason = why_no_pass(report); !reason.empty()) return "This is no pass: " + reason + ".";
-  if (!report.verdict_words().second.empty()) return passed;
-  return report.comparison ? "No test has a finding, so nothing broke since the baseline." : "No test has a finding.";
+  const bool has_headline_count = report.verdict_words().second.empty();
+  const bool is_as_before = report.comparison && report.comparison->newly_failing.empty() &&
+                            report.comparison->unconfirmed.empty() && report.comparison->accepted.empty();
+  if (is_as_before) return "No test that passed in the baseline fails now." + (has_headline_count ? "" : " " + passed);
+  return has_headline_count ? "No test has a finding." : passed;
 }
 
 // Variants with the same result share a row.
@@ -259,9 +265,10 @@ void write_suite_summary(HtmlWriter& html, const SuiteReport& report) {
 void write_test(HtmlWriter& html, const SuiteReport& report, const SuiteTest& test) {
   const SuiteStateWords& words = words_of(test.state());
   const bool has_failed = report.problem_of(test) != nullptr;
+  const std::string title = has_failed ? report.title_of(*report.problem_of(test)) : std::string(test.title);
   html.open("details",
             {{"class", fmt::format("test {}", words.tone)}, {"id", has_failed ? "" : std::string(test.name)}});
-  html.open("summary").element("b", {}, words.glyph).open("span").element("span", {}, test.title).text(" ");
+  html.open("summary").element("b", {}, words.glyph).open("span").element("span", {}, title).text(" ");
   html.value_element("small", {}, spoken(test.note())).close("span").close("summary");
   html.element("p", {}, fmt::format("{} {}.", test.story, test.source));
   if (has_failed) html.open("p").element("a", {{"href", fmt::format("#{}", test.name)}}, "See its finding").close("p");

@@ -182,7 +182,10 @@ class AccountWriter {
       const bool is_by_log = name == name_of(composed::Situation::return_by_log);
       if (!is_by_log && name != name_of(composed::Situation::return_by_snapshot)) continue;
       const char* how = is_by_log ? "by the log" : "by snapshot";
-      add({history_.time(note), {node}, how, fmt::format("{} has caught up {}", node.empty() ? "it" : node, how)});
+      add({history_.time(note),
+           {node},
+           "caught up",
+           fmt::format("{} has caught up {}", node.empty() ? "it" : node, how)});
     }
   }
 

@@ -140,7 +140,7 @@ TEST(StepPicture, ASimulatedRunShowsTheMessagesThatLeadToEachStep) {
                                    {"n2", "n1", "vote", Instant(800ms), Instant(900ms)}}};
   const StepPicture picture = picture_of_story(story, end);
   EXPECT_EQ(outline_of(picture), (Lines{"# ", "n2>n1 vote", "# n1 is leader", "n1 leader", "n1×n2 append",
-                                        "# n2 answered from old data", "n2 violation"}));
+                                        "# n2 answered from old data", "n2 finding"}));
   EXPECT_EQ(picture.earlier, Lines{"Reads are local"});
   EXPECT_EQ(picture.steps.back().time, "2 s");
 }
