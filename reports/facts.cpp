@@ -8,6 +8,7 @@
 #include <map>
 
 #include "isolation.hpp"
+#include "pictures/chart_axis.hpp"
 #include "properties/program_properties.hpp"
 #include "run/experience.hpp"
 #include "run/faults.hpp"
@@ -216,11 +217,12 @@ std::vector<std::string> subject(const ReportInput& input) {
   const RunInfo& run = *input.run;
   const History& history = *input.history;
   const Instant end = history.empty() ? no_time : history.time(static_cast<EventIndex>(history.size() - 1));
+  const bool has_usual_reads = run.reads.empty() || run.reads == "index" || run.reads == "linearizable";
   return {target_text(run) + (run.exact_repeat ? ", simulated" : ""),
           run.nodes > 0 ? counted(run.nodes, "node") : "",
           run.workload.empty() ? "" : outside(run.workload, 40) + " workload",
-          run.reads.empty() ? "" : outside(run.reads, 40) + " reads",
-          end > Instant() ? to_text(end.time_since_epoch()) : "",
+          has_usual_reads ? "" : outside(run.reads, 40) + " reads",
+          end > Instant() ? time_in_run(end.time_since_epoch()) : "",
           outside(input.utc)};
 }
 

@@ -18,7 +18,7 @@ void write_check_rows(HtmlWriter& html, std::span<const Property> checks) {
   for (const Property& check : checks) {
     const PropertyMark mark = mark_of(check);
     html.open("li", {{"class", std::string(mark.tone)}}).element("b", {}, mark.glyph);
-    html.element("span", {}, outside(check.claim)).open("div");
+    html.element("span", {}, (mark.tone == "bad" ? "Failed: " : "") + outside(check.claim)).open("div");
     for (const std::string& line : property_details(check)) html.value_element("div", {}, line);
     html.close("div").close("li").line_break();
   }

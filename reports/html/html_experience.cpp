@@ -40,21 +40,26 @@ void write_table(HtmlWriter& html, std::string_view title, const TextRow& heads,
 
 }  // namespace
 
-void write_experience(HtmlWriter& html, const ReportInput& input) {
+void write_member_outages(HtmlWriter& html, const ReportInput& input) {
   const History& history = *input.history;
-  std::vector<TextRow> members, slow, errors;
+  std::vector<TextRow> members;
   // Under a nemesis, the faults say which node was away.
   if (input.run && input.run->nemesis.empty()) {
     for (const auto& [node, own] : outages_by_node(history)) {
       for (const Outage& outage : own) members.push_back({node, outage.sentence(), moment_text(input, outage.from)});
     }
   }
+  write_table(html, "Outages of each member", {"member", "what", "from"}, members);
+}
+
+void write_experience(HtmlWriter& html, const ReportInput& input) {
+  const History& history = *input.history;
+  std::vector<TextRow> slow, errors;
   for (const Latency& one : latencies(history))
     slow.push_back({one.fault.empty() ? "no fault" : one.fault, grouped(one.operations), to_text(one.median),
                     to_text(one.p99), to_text(one.worst)});
   for (const ErrorCount& one : error_counts(history))
     errors.push_back({one.text, grouped(one.failed), grouped(one.unknown)});
-  write_table(html, "Outages of each member", {"member", "what", "from"}, members);
   write_columns(
       html, ColumnWidths::even,
       [&](HtmlWriter& column) {

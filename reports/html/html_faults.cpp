@@ -26,25 +26,28 @@ struct FaultTableRow {
 
 // Only words of ours get a capital, and no node's name.
 std::string as_row_title(std::string words) {
-  for (const std::string_view start : {"the ", "a ", "some ", "packets ", "links ", "bits ", "file ", "after "}) {
+  for (const std::string_view start : {"the ", "a ", "some ", "packets ", "links ", "bits ", "file "}) {
     if (words.starts_with(start)) words.front() = static_cast<char>(words.front() - 'a' + 'A');
   }
   return words;
 }
 
-FaultTableRow row_of_fault(const FaultAccount& fault) {
+FaultTableRow row_of_fault(const FaultAccount& fault, const RequestWait& longest_wait) {
   FaultTableRow row{as_row_title(fault.band.in_words()), fault.from};
   if (fault.band.to == none) row.lasted = "to the end";
   if (fault.from != no_time && fault.to > fault.from) row.lasted = to_text(between(fault.from, fault.to));
   if (fault.write_outage) {
     row.outage = fault.write_outage->lasted;
     row.writes_stopped = fault.write_outage->length();
-    if (fault.write_outage->cause != fault.band.in_words())
-      row.remark = "Writes stopped after " + fault.write_outage->cause;
+    if (fault.write_outage->cause != fault.band.in_words()) row.remark = "Writes stopped when it ended";
     if (fault.write_outage->precedes_cause) row.remark = "Writes had stopped before it";
   } else if (fault.failover) {
     row.outage = *fault.failover;
     row.writes_stopped = to_text(*fault.failover);
+  } else if (fault.band.kind == FaultKind::mark && longest_wait.lasted > Duration()) {
+    // The sentence of a deployment names the longest wait, however short it was.
+    const bool is_meanwhile = fault.from <= longest_wait.from && (fault.to == no_time || longest_wait.from <= fault.to);
+    if (is_meanwhile) row.writes_stopped = to_text(longest_wait.lasted);
   }
   return row;
 }
@@ -94,7 +97,7 @@ void write_fault_table(HtmlWriter& html, const History& history, const RunAccoun
   constexpr std::size_t usual_rows = 8, most_folded = 1000;
   std::vector<FaultTableRow> rows;
   rows.reserve(account.faults.size());
-  for (const FaultAccount& fault : account.faults) rows.push_back(row_of_fault(fault));
+  for (const FaultAccount& fault : account.faults) rows.push_back(row_of_fault(fault, account.longest_write_wait));
   for (const Outage* outage : distinct_outages(account)) {
     if (!is_in_row_of_fault(*outage, account)) rows.push_back(row_of_outage(*outage));
   }

@@ -8,7 +8,6 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "facts.hpp"
 #include "frame.hpp"
@@ -59,6 +58,7 @@ class RunPage {
         account_(run_account(*input.history)),
         chart_(run_chart(input, account_)),
         commands_(page_commands(input)),
+        has_members_(!member_notes(*input.history).empty()),
         has_finding_(tone(input) == Tone::bad),
         anomaly_(has_finding_ ? leading_anomaly(input) : nullptr),
         node_finding_(leading_node_finding(input)) {}
@@ -89,7 +89,7 @@ class RunPage {
 
   void write_summary(HtmlWriter& html) const {
     // What a deployment's members did is the picture of its finding too.
-    const bool opens_with_chart = !has_finding_ || (anomaly_ == nullptr && !member_notes(*input_.history).empty());
+    const bool opens_with_chart = !has_finding_ || (anomaly_ == nullptr && has_members_);
     if (opens_with_chart) write_chart(html);
     if (has_finding_) write_card(html, {}, [this](HtmlWriter& inside) { write_finding(inside); });
     if (anomaly_ != nullptr || !has_finding_) write_card(html, {}, [this](HtmlWriter& inside) { write_steps(inside); });
@@ -129,7 +129,7 @@ class RunPage {
   }
 
   void write_steps(HtmlWriter& html) const {
-    if (member_notes(*input_.history).empty()) write_account(html, input_);
+    if (!has_members_) write_account(html, input_);
     if (input_.account.steps.size() < 2) write_story(html, input_);
   }
 
@@ -139,7 +139,8 @@ class RunPage {
     html.open("div", {{"id", "reproduce"}});
     if (with_first) write_commands(html, commands.first(1), commands_.directory);
     html.open("div", {{"class", "folds"}});
-    write_fold(html, "More commands", [&](HtmlWriter& fold) { write_commands(fold, commands.subspan(1)); });
+    write_fold(html, "More commands",
+               [&](HtmlWriter& fold) { write_commands(fold, commands.subspan(1), commands_.directory_of_others); });
     write_minimal(html, input_);
     html.close("div").close("div");
   }
@@ -149,6 +150,7 @@ class RunPage {
 
   void write_what_was_tried(HtmlWriter& html) const {
     write_card(html, {}, [this](HtmlWriter& inside) { write_fault_table(inside, *input_.history, account_); });
+    if (has_members_) write_member_outages(html, input_);
     if (opens_with_outcomes()) card(html, write_outcomes);
   }
 
@@ -162,6 +164,7 @@ class RunPage {
   void write_history(HtmlWriter& html) const {
     if (!input_.history->empty()) write_shell_card(html, "whole-history", "Whole history");
     if (!opens_with_outcomes()) card(html, write_outcomes);
+    if (!has_members_) write_member_outages(html, input_);
     write_experience(html, input_);
     card(html, write_faults);
     if (!went_unnoticed(input_)) card(html, write_keys);
@@ -183,7 +186,7 @@ class RunPage {
   RunAccount account_;
   std::optional<RunChart> chart_;
   PageCommands commands_;
-  bool has_finding_;
+  bool has_members_, has_finding_;
   const Anomaly* anomaly_;
   const Finding* node_finding_;
 };

@@ -40,7 +40,8 @@ void write_minimal(HtmlWriter& html, const ReportInput& input);
 void write_primer(HtmlWriter& html);
 void write_others(HtmlWriter& html, const ReportInput& input);
 
-// Cards with the latencies and errors, and with the outages of each member.
+// These two write cards of their own. The second has the latencies and the errors.
+void write_member_outages(HtmlWriter& html, const ReportInput& input);
 void write_experience(HtmlWriter& html, const ReportInput& input);
 void write_faults(HtmlWriter& html, const ReportInput& input);
 void write_keys(HtmlWriter& html, const ReportInput& input);

@@ -268,6 +268,8 @@ void write_configuration(HtmlWriter& html, const ReportInput& input) {
   for (const Fact& fact : configuration(input)) {
     html.open("div").value_element("dt", {}, fact.label).value_element("dd", {}, fact.value).close("div");
   }
+  if (input.run && !input.run->reads.empty())
+    html.open("div").element("dt", {}, "reads").value_element("dd", {}, outside(input.run->reads, 40)).close("div");
   html.close("dl");
   if (input.run && !input.run->artefacts.empty()) {
     html.open("details")

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <cstddef>
 #include <optional>
+#include <ranges>
 #include <string_view>
 #include <utility>
 
 #include "frame.hpp"
 #include "history/base/phrases.hpp"
+#include "run/deployment_words.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {
@@ -88,8 +90,15 @@ PageCommands page_commands(const ReportInput& input) {
   std::vector<std::string> directory = path_components(absolute_path(input, report_file(input)));
   if (directory.empty()) return page;
   directory.pop_back();
-  for (Command& command : page.commands) command = in_directory(command, directory);
+  // A deployment's own command may name files relative to the directory in which its run began.
+  const std::size_t unchanged = is_deployment(input) ? 1 : 0;
+  for (Command& command : page.commands | std::views::drop(unchanged)) command = in_directory(command, directory);
   page.directory = in_page_directory;
+  page.directory_of_others = "Run them in the directory of this page.";
+  if (unchanged > 0) {
+    page.directory = "It repeats your command, so run it in the directory where that works.";
+    return page;
+  }
   // A program that was called by its path may not be in the PATH.
   const std::string program = words_of_command(input.program).front().meant;
   if (program.find('/') != std::string::npos) {

@@ -13,7 +13,8 @@ namespace faultline::reports {
 
 struct PageCommands {
   std::vector<Command> commands;  // those of commands(), in the same order
-  std::string directory;          // says where to run them; empty if they are unchanged
+  std::string directory;          // says where to run the first; empty if it is unchanged
+  std::string directory_of_others = {};
 };
 PageCommands page_commands(const ReportInput& input);
 

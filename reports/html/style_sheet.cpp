@@ -112,7 +112,7 @@ constexpr const char* frame_rules = R"css(
 @media screen{.tabbed .tab:not(.shown),.tabbed .tab-title{display:none}}
 .card{background:var(--page);border:1px solid var(--line);border-radius:8px;margin-top:var(--gap);padding:14px 18px;
 min-width:0}
-.card>:first-child,.card>:first-child>section:first-child{margin-top:0}
+.card>:first-child,.card>:first-child>.commands:first-child,.card>:first-child>section:first-child{margin-top:0}
 .card>h2,.card>section>h2{font-size:15px;font-weight:700;color:var(--text)}
 .card>h2.finding-title{font-size:18px;line-height:1.3;color:var(--tone)}
 .card :is(th,td){border-color:var(--faint)}

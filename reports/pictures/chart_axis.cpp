@@ -44,9 +44,16 @@ double ChartAxis::at(Instant time) const {
   return std::clamp(seconds_from_to(first_, time) / seconds_, 0.0, 1.0);
 }
 
+std::string time_in_run(Duration time) {
+  const auto minutes = std::chrono::floor<std::chrono::minutes>(time);
+  const auto seconds = std::chrono::floor<std::chrono::seconds>(time - minutes);
+  if (minutes.count() < 2) return to_text(time);
+  return grouped(minutes.count()) + " min" + (seconds.count() > 0 ? " " + to_text(seconds) : "");
+}
+
 std::string ChartAxis::text(Instant time) const {
   if (time == no_time) return {};
-  return to_text(elapsed(zero_.time_since_epoch().count(), time.time_since_epoch().count()));
+  return time_in_run(elapsed(zero_.time_since_epoch().count(), time.time_since_epoch().count()));
 }
 
 }  // namespace faultline::reports

@@ -7,6 +7,9 @@
 
 namespace faultline::reports {
 
+// "11.1 s", "53 min 30 s"
+std::string time_in_run(Duration time);
+
 class ChartAxis {
  public:
   explicit ChartAxis(const History& history);

@@ -214,8 +214,8 @@ std::vector<RunChart::Gap> chart_outages(const RunAccount& account, const ChartA
   std::vector<RunChart::Gap> gaps;
   for (const Outage* outage : distinct_outages(account)) {
     if (gaps.size() == most_outages) break;
-    const std::string label = outage->length() + (outage->of_reads ? ", reads" : "");
-    gaps.push_back({axis.at(outage->from), axis.at(outage->from + outage->lasted), label, outage->sentence()});
+    gaps.push_back({axis.at(outage->from), axis.at(outage->from + outage->lasted), outage->of_reads, outage->length(),
+                    outage->sentence()});
   }
   return gaps;
 }

@@ -45,7 +45,8 @@ struct RunChart {
   };
   struct Gap {
     double from = 0, to = 0;
-    std::string label;  // "1.7 s"
+    bool of_reads = false;
+    std::string length;  // "1.7 s"
     std::string tooltip;
   };
   struct Dot {

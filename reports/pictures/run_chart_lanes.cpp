@@ -9,7 +9,6 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 namespace faultline::reports {
@@ -47,6 +46,12 @@ std::vector<ChartRow> rows_of_lane(const RunChart::Lane& lane) {
   if (second.empty()) return {first};
   return {first, second};
 }
+
+// Only in a row with so few spans does each get a label, beside it if need be.
+constexpr std::size_t few_spans = 12;
+constexpr double least_labelled_height = 16;
+
+double height_of_second_row(const ChartRow& row) { return row.size() <= few_spans ? least_labelled_height : 5; }
 
 struct ChartStretch {
   double from = 0, to = 0;
@@ -86,19 +91,23 @@ class LanePainter {
         continue;
       }
       canvas_.box(span_style(span.look).box, {left, top, std::max(right, left + sliver), bottom}, span.tooltip);
-      label_first(std::span(row).subspan(index), (top + bottom) / 2);
+      if (bottom - top >= least_labelled_height) label_first(std::span(row).subspan(index), (top + bottom) / 2);
     }
     for (const auto& [look, pixels] : slivers) {
       std::string steps;
       for (const long x : pixels) steps += fmt::format("M{} {}h1V{}h-1z", x, coordinate(top), coordinate(bottom));
       canvas_.path(look, steps);
     }
+    if (row.size() <= few_spans) label_beside(row, (top + bottom) / 2);
   }
 
-  // A command is often too short for its text, which then stands beside it.
+ private:
+  static constexpr double padding = 5;
+
+  // A fault is often too short for its text, which then stands beside it.
   void label_beside(const ChartRow& row, double middle) {
     for (const ChartSpan* span : row) {
-      if (labelled_.contains(span) || span->labels.empty()) continue;
+      if (labelled_.contains(span) || span->look < ChartSpan::Look::fault) continue;
       double free_until = plot_.right;
       for (const ChartSpan* other : row) {
         if (other != span && other->to > span->to) free_until = std::min(free_until, plot_.x(other->from));
@@ -107,9 +116,6 @@ class LanePainter {
       canvas_.try_label({label_start(span->labels.back(), free_until - x - padding), x, middle, "on-hit"});
     }
   }
-
- private:
-  static constexpr double padding = 5;
 
   void label_first(std::span<const ChartSpan* const> spans, double middle) {
     const ChartSpan& span = *spans.front();
@@ -130,7 +136,7 @@ class LanePainter {
 }  // namespace
 
 double draw_chart_lanes(ChartCanvas& canvas, const ChartPlot& plot, std::span<const RunChart::Lane> lanes, double top) {
-  constexpr double second_row_height = 16, name_height = 16;
+  constexpr double name_height = 16;
   const bool is_crowded = lanes.size() > 5;
   const double height = is_crowded ? 18 : 22, gap = is_crowded ? 5 : 8;
   const bool names_fit =
@@ -143,11 +149,12 @@ double draw_chart_lanes(ChartCanvas& canvas, const ChartPlot& plot, std::span<co
     const auto is_member = [](const ChartSpan& span) { return span.look == ChartSpan::Look::member; };
     if (lane.is_node && std::ranges::none_of(lane.spans, is_member))
       canvas.box("track", {plot.left, top, plot.right, top + height});
-    double row_height = height;
-    for (const ChartRow& row : rows_of_lane(lane)) {
+    const std::vector<ChartRow> rows = rows_of_lane(lane);
+    for (const ChartRow& row : rows) {
+      const bool is_first = &row == &rows.front();
+      const double row_height = is_first ? height : height_of_second_row(row);
       painter.draw_row(row, top, top + row_height);
-      if (!lane.is_node) painter.label_beside(row, top + row_height / 2);
-      top += std::exchange(row_height, second_row_height) + 1;
+      top += row_height + 1;
     }
     canvas.shapes().close("g").line_break();
     top += gap - 1;

@@ -7,7 +7,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <numeric>
+#include <ranges>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -23,11 +25,11 @@ namespace {
 
 constexpr const char* run_chart_css = R"css(
 .run-chart{container-type:inline-size}
-.run-chart>svg{display:none;overflow:visible}
-.run-chart svg svg{overflow:visible}
-@container (width<600px){.run-chart>.for-phone{display:block}}
-@container (600px<=width<1120px){.run-chart>.for-tablet{display:block}}
-@container (1120px<=width){.run-chart>.for-laptop{display:block}}
+.run-chart svg{overflow:visible}
+.run-chart>svg{display:none}
+.run-chart>.for-phone{display:block}
+@container (min-width:600px){.run-chart>.for-phone{display:none}.run-chart>.for-tablet{display:block}}
+@container (min-width:1120px){.run-chart>.for-tablet{display:none}.run-chart>.for-laptop{display:block}}
 .run-chart text{font:12px system-ui,-apple-system,"Segoe UI",Roboto,"Helvetica Neue",Arial,sans-serif;fill:var(--text);
 pointer-events:none;unicode-bidi:isolate}
 .run-chart :is(rect,path){vector-effect:non-scaling-stroke;stroke:none;fill:none}
@@ -64,6 +66,8 @@ pointer-events:none;unicode-bidi:isolate}
 @media (forced-colors:active){.run-chart svg,.run-chart i{forced-color-adjust:none}}
 )css";
 
+constexpr std::size_t most_outage_labels = 8;
+
 struct ChartSize {
   const char* name;
   double width;  // the least at which the style sheet shows it
@@ -72,7 +76,7 @@ struct ChartSize {
   bool has_titles_above;
 };
 constexpr std::array<ChartSize, 3> chart_sizes{
-    {{"for-laptop", 1120, 108, 120, false}, {"for-tablet", 600, 104, 72, false}, {"for-phone", 320, 50, 40, true}}};
+    {{"for-laptop", 1120, 108, 120, false}, {"for-tablet", 600, 104, 72, false}, {"for-phone", 326, 55, 40, true}}};
 
 struct DotStyle {
   Outcome outcome;
@@ -130,10 +134,17 @@ double highest_usual_column(std::vector<double> counts) {
 
 bool is_fault_span(const RunChart::Span& span) { return span.look >= RunChart::Span::Look::fault; }
 
+// Long names of nodes may take a fifth of the width.
+double margin_for(const RunChart& chart, const ChartSize& size) {
+  double margin = size.margin;
+  for (const RunChart::Lane& lane : chart.lanes) margin = std::max(margin, label_width(lane.name) + 8);
+  return margin <= size.width / 5 ? margin : size.margin;
+}
+
 class RunChartPainter {
  public:
   RunChartPainter(const RunChart& chart, const ChartSize& size)
-      : chart_(chart), size_(size), plot_{size.margin, size.width - 1}, canvas_(size.width) {}
+      : chart_(chart), size_(size), plot_{margin_for(chart, size), size.width - 1}, canvas_(size.width) {}
 
   void draw(HtmlWriter& html) && {
     const double top = chart_.finding ? 20 : 2;
@@ -187,8 +198,12 @@ class RunChartPainter {
   // Clocks are off by milliseconds or by days, so the height only ranks them, and the labels give the amounts.
   void draw_skews() {
     constexpr double height = 48, most = 18, least = 5;
-    const double zero = begin_row("clock skew", "", height) + height / 2;
+    constexpr std::size_t many = 6;
     const double largest = std::abs(chart_.skews.front().peak.seconds);
+    // Many skews leave no room for their labels.
+    const std::string range =
+        chart_.skews.size() > many ? "up to " + to_text(Duration(std::llround(largest * 1e9))) : "";
+    const double zero = begin_row("clock skew", range, height) + height / 2;
     draw_level("", zero);
     std::string steps;
     for (const RunChart::Skew& skew : chart_.skews) {
@@ -258,24 +273,36 @@ class RunChartPainter {
                            coordinate(heights[column]), coordinate(step - 0.8), y_);
     }
     canvas_.path("successes", steps);
-    for (const RunChart::Gap& outage : chart_.outages) draw_outage(outage, heights, y_ - tallest - 11);
+    for (const RunChart::Gap& outage : chart_.outages) {
+      const double from = plot_.x(outage.from);
+      canvas_.box("outage", {from, y_ + 1, std::max(plot_.x(outage.to), from + 1), y_ + 5}, outage.tooltip);
+    }
+    for (const RunChart::Gap& outage : chart_.outages | std::views::take(most_outage_labels))
+      label_outage(outage, heights, y_ - tallest - 11);
     y_ += 12;
   }
 
-  // Its label stands in the gap between the columns if it fits there, and otherwise above them.
-  void draw_outage(const RunChart::Gap& outage, const std::vector<double>& heights, double above) {
-    constexpr double lift = 22, clear = 14;
-    const double from = plot_.x(outage.from), to = std::max(plot_.x(outage.to), from + 1);
-    canvas_.box("outage", {from, y_ + 1, to, y_ + 5}, outage.tooltip);
-    const double half = label_width(outage.label) / 2;
-    const double middle = std::clamp((from + to) / 2, plot_.left + half, plot_.right - half);
-    const auto column_at = [&](double x) {
-      const double share = (x - plot_.left) / (plot_.right - plot_.left);
-      return std::min(heights.size() - 1, static_cast<std::size_t>(share * static_cast<double>(heights.size())));
+  // The length stands in the gap between the columns if it fits there, and otherwise above them. Where reads went on,
+  // there is no gap, so the label says what stopped.
+  void label_outage(const RunChart::Gap& outage, const std::vector<double>& heights, double above) {
+    constexpr double lift = 22, low = 40, clearance = 9;
+    const auto tallest_between = [&](double left, double right) {
+      const auto column_at = [&](double x) {
+        const double share = (x - plot_.left) / (plot_.right - plot_.left);
+        return std::min(heights.size() - 1, static_cast<std::size_t>(share * static_cast<double>(heights.size())));
+      };
+      return std::ranges::max(std::span(heights).subspan(column_at(left), column_at(right) - column_at(left) + 1));
     };
-    const std::size_t first = column_at(middle - half), last = column_at(middle + half);
-    const bool fits_gap = std::ranges::max(std::span(heights).subspan(first, last - first + 1)) < clear;
-    canvas_.try_label({outage.label, middle, fits_gap ? y_ - lift : above, "on-outage", Anchor::middle});
+    const double centre = plot_.x((outage.from + outage.to) / 2);
+    const bool has_gap = tallest_between(centre, centre) == 0;
+    const bool is_explained = outage.of_reads || (!has_gap && !size_.has_titles_above);
+    const std::string subject = outage.of_reads ? "no reads for " : "no writes for ";
+    const std::string text = is_explained ? subject + outage.length : outage.length;
+    const double half = std::min(label_width(text), plot_.right - plot_.left) / 2;
+    const double middle = std::max(std::min(centre, plot_.right - half), plot_.left + half);
+    const double below = tallest_between(std::max(middle - half, plot_.left), middle + half);
+    const double y = below < low ? y_ - std::max(lift, below + clearance) : above;
+    canvas_.try_label({text, middle, y, "on-outage", Anchor::middle});
   }
 
   void draw_latencies() {
@@ -330,13 +357,17 @@ class RunChartPainter {
       }
     }
     std::ranges::sort(times);
+    std::size_t stripes = 0;
     std::string steps;
     for (std::size_t index = 0; index < times.size();) {
       auto [from, to] = times[index];
       for (; index < times.size() && times[index].first <= to + 1; ++index) to = std::max(to, times[index].second);
       steps += fmt::format("M{0} {1}H{2}V{3}H{0}z", coordinate(from), top, coordinate(to), y_);
+      ++stripes;
     }
-    return steps;
+    // Many stripes would only be noise.
+    constexpr double least_distance = 24;
+    return static_cast<double>(stripes) * least_distance <= plot_.right - plot_.left ? steps : "";
   }
 
   const RunChart& chart_;
@@ -362,7 +393,8 @@ void write_chart_legend(HtmlWriter& html, const RunChart& chart) {
   if (has_span(chart, is_fault_span)) entry("hit", chart.fault_noun);
   if (has_span(chart, [](const Span& span) { return span.look == Span::Look::not_serving; }))
     entry("not-serving", "the member did not serve requests");
-  if (!chart.outages.empty()) entry("outage", "outage");
+  if (!chart.outages.empty())
+    entry("outage", chart.outages.size() > most_outage_labels ? "outage; the longest are labelled" : "outage");
   for (const DotStyle& style : dot_styles) {
     if (std::ranges::count(chart.latencies, style.outcome, &RunChart::Dot::outcome) > 0)
       entry(style.look, style.meaning);

@@ -32,7 +32,7 @@ for (const [name, picture] of Object.entries(pictures)) {
 }
 
 await test('the picture over time fits at the least width of each of its sizes', () => using('long-run', {}, async page => {
-  for (const [width, size] of [[356, 'for-phone'], [680, 'for-tablet'], [1240, 'for-laptop']]) {
+  for (const [width, size] of [[360, 'for-phone'], [680, 'for-tablet'], [1240, 'for-laptop']]) {
     await page.setViewportSize({width, height: 800});
     assert.equal(await page.locator(`${chart}:visible`).getAttribute('class'), size);
     assert.deepEqual(await labelFaults(page), [], size);

@@ -116,7 +116,7 @@ TEST(RunPage, OfHundredsOfFaultsShowsTheWorstAndCountsTheRest) {
   const Texts tables = texts_between(page, "table", "summary", "history");
   EXPECT_NE(tables.at(0).find(longest), std::string::npos);
   EXPECT_EQ(std::ranges::count(texts_between(page, "summary", "summary", "history"), "442 more"), 1);
-  EXPECT_EQ(std::ranges::count(texts_between(page, "text", "summary", "history"), longest), 3);
+  EXPECT_EQ(std::ranges::count(texts_between(page, "text", "summary", "history"), "no writes for " + longest), 2);
   EXPECT_NE(html.find("3 more nodes are not drawn"), std::string::npos);
   EXPECT_LT(html.find("<script"), 700'000U);
 }
@@ -134,7 +134,7 @@ TEST(RunPage, FailedChecksComeFirstAndMostPassedOnesAreFolded) {
   const markup::Document list = markup::parse(html.take());
   for (const markup::Element* claim : list.all("span"))
     (std::ranges::count(claim->path, "details") > 0 ? folded : shown).push_back(claim->text);
-  EXPECT_EQ(shown, (Texts{"failed", "required", "a", "b", "excused"}));
+  EXPECT_EQ(shown, (Texts{"Failed: failed", "required", "a", "b", "excused"}));
   EXPECT_EQ(folded, (Texts{"c", "d", "e", "untested"}));
 }
 
@@ -160,6 +160,14 @@ TEST(PageCommands, OfABundleReplayItsOwnCopyOfTheSystem) {
   samples::Sample sample = samples::survived();
   if (sample.input.run) sample.input.run->repeat = "faultline replay /home/ann/store/runs/1 --system kv.toml --confirm";
   EXPECT_EQ(page_command_lines(sample.input).at(0), "faultline replay . --confirm");
+}
+
+TEST(PageCommands, RepeatADeploymentWhereItsCommandWorks) {
+  const samples::Sample sample = samples::deployment();
+  const Texts lines = page_command_lines(sample.input);
+  EXPECT_EQ(lines.at(0), "faultline replay /home/ann/store/runs/1");
+  EXPECT_EQ(lines.at(1), "faultline check history.jsonl --model register");
+  EXPECT_NE(reports::page_commands(sample.input).directory.find("where that works"), std::string::npos);
 }
 
 TEST(PageCommands, NameAHistoryElsewhereByItsWholePath) {

@@ -111,7 +111,7 @@ Sample survived() {
   cluster.fault("kill", "n1", 3'000, 8'000);
   cluster.elect(3'000, 4'500);
   cluster.skew("n3", -40, 10'000, 12'000);
-  cluster.fault("slow-disk", "n2", 13'000, 17'000);
+  cluster.fault("slow_disk", "n2", 13'000, 17'000);
   cluster.fault("pause", "n2", 19'000, 24'000);
   cluster.elect(19'000, 21'000);
   cluster.elect(26'000, 27'000);
