@@ -84,7 +84,7 @@ std::string words_under_log(const DrawnLogs& drawn, const RuleViolation::Log& lo
 
 void draw_one_log(HtmlWriter& html, const RuleViolation& violation, const DrawnLogs& drawn,
                   const RuleViolation::Log& log) {
-  html.open("tr").value_element("th", {{"scope", "row"}}, fitted(log.node, 24));
+  html.open("tr").value_element("th", {{"scope", "row"}}, outside(log.node, 24));
   for (std::int64_t column = 0; column < drawn.width; ++column) {
     const std::int64_t index = drawn.first_index + column;
     const bool is_marked = log.node == violation.node && std::ranges::count(violation.marked, index) > 0;
