@@ -44,7 +44,7 @@ constexpr const char* step_picture_css = R"css(
 .step-lines i{border-left:1px solid var(--cut)}
 .step-row{padding:3px 0;--lane:calc(100%/var(--lanes));--length:calc((var(--last) - var(--first))*var(--lane));
 --middle:calc((var(--first) + var(--last) + 1)/2/var(--lanes))}
-.step-label{display:flex;align-items:end;text-align:center}
+.step-label{display:flex;align-items:end;text-align:center;text-wrap:balance}
 .step-label::before{content:"";flex:0 calc(100 - 100*var(--middle)) calc(100%*var(--middle))}
 .step-label::after{content:"";flex:0 calc(100*var(--middle)) calc(100% - 100%*var(--middle))}
 .step-label bdi{flex:none;max-width:max(var(--length) - 12px,min(11em,100%));padding:0 3px;background:var(--page)}
