@@ -394,7 +394,7 @@ void write_chart_legend(HtmlWriter& html, const RunChart& chart) {
   if (has_span(chart, [](const Span& span) { return span.look == Span::Look::not_serving; }))
     entry("not-serving", "the member did not serve requests");
   if (!chart.outages.empty())
-    entry("outage", chart.outages.size() > most_outage_labels ? "outage; the longest are labelled" : "outage");
+    entry("outage", chart.outages.size() > most_outage_labels ? "outage; the longest is labelled" : "outage");
   for (const DotStyle& style : dot_styles) {
     if (std::ranges::count(chart.latencies, style.outcome, &RunChart::Dot::outcome) > 0)
       entry(style.look, style.meaning);
