@@ -125,7 +125,7 @@ class StepDrawing {
     const std::size_t addition = text.size() > longest_plain ? std::min(text.find("; "), text.find(" (")) : text.npos;
     html_.open("p", {{"class", "step-text"}}).element("b", {}, std::to_string(number)).text(" ");
     html_.open("span").open("bdi").text(text.substr(0, addition));
-    if (addition != text.npos) html_.element("small", {}, text.substr(addition));
+    html_.element("small", {}, text.substr(std::min(addition, text.size())));
     html_.close("bdi").close("span");
     if (!step.time.empty()) html_.text(" ").element("small", {}, outside(step.time, 20));
     html_.close("p");

@@ -330,6 +330,7 @@ TEST(CampaignFormats, ThePageSaysStateRateAndHowToRepeat) {
   report.findings[0].nights = 5;
   report.findings[0].nights_seen = 2;
   report.findings[0].since = "2026-11-01 02:00:00 UTC";
+  report.nights = {{.utc = "2026-11-01 02:00:00 UTC", .verdict = "violated"}};
   const std::string html = render_campaign_html(report);
   for (const char* text :
        {"2 of 10 runs, 2 of 5 earlier campaigns", "faultline replay runs/1", "still failing since 2026-11-01", "Trend"})
