@@ -14,7 +14,7 @@
 #include "finding_title.hpp"
 #include "history/base/phrases.hpp"
 #include "html/frame.hpp"
-#include "html/html_overview.hpp"
+#include "html_overview.hpp"
 #include "steps/finding_pictures.hpp"
 #include "words.hpp"
 

@@ -8,7 +8,7 @@
 #include "changes.hpp"
 #include "finding_title.hpp"
 #include "html/frame.hpp"
-#include "html/html_overview.hpp"
+#include "html_overview.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {

@@ -12,7 +12,7 @@
 #include "finding_title.hpp"
 #include "html/frame.hpp"
 #include "html/html_checks.hpp"
-#include "html/html_overview.hpp"
+#include "html_overview.hpp"
 #include "words.hpp"
 
 namespace faultline {

@@ -9,12 +9,12 @@
 
 #include "campaign/campaign_parts.hpp"
 #include "campaign/changes.hpp"
+#include "campaign/html_overview.hpp"
 #include "finding_title.hpp"
 #include "history/base/phrases.hpp"
 #include "html/frame.hpp"
 #include "html/html_account.hpp"
 #include "html/html_broken_rule.hpp"
-#include "html/html_overview.hpp"
 #include "steps/finding_pictures.hpp"
 #include "suite_lines.hpp"
 #include "suite_report.hpp"

@@ -29,7 +29,7 @@ const answers = {
   outage: [/No wrong answer in/, /No write succeeded for 2.1 s after n1 was cut off/, /writes stopped for/],
   'sized-100000': [/no operation ever wrote -1/, /into the run/],
   hunt: [/1 new, 1 matching a known issue/, /the leader is paused/, /fixed in 3.4.25/],
-  campaign: [/new/, /[Kk]nown failures/, /1 earlier finding was not seen/, /intermittent/, /since 2026-11-18/],
+  campaign: [/new/, /not seen the night before/, /n1 is cut off/, /accepted until 2026-12-01/, /since 2026-11-18/],
 };
 
 const run = words => spawnSync(faultline, words.split(' '), {cwd: pages, encoding: 'utf8'});
@@ -48,8 +48,8 @@ const firstScreen = page => page.evaluate(() => {
   return text.replace(/\s+/g, ' ');
 });
 
-// The words of a hunt's tables that lie on more than one line.
-const brokenWords = page => page.evaluate(() => [...document.querySelectorAll('.overview')].flatMap(table => {
+// The words of a hunt's list of findings that lie on more than one line.
+const brokenWords = page => page.evaluate(() => [...document.querySelectorAll('#summary .finding-links')].flatMap(table => {
   const walker = document.createTreeWalker(table, NodeFilter.SHOW_TEXT), range = document.createRange(), broken = [];
   while (walker.nextNode()) {
     for (const word of walker.currentNode.data.matchAll(/\S+/g)) {
@@ -67,7 +67,7 @@ for (const [name, patterns] of only ? [[only, answers[only]]] : Object.entries(a
     // As Jenkins serves it.
     const bare = await open(browser, pathOf(name), {script: false});
     await bare.page.evaluate(() => document.querySelectorAll('style').forEach(sheet => sheet.remove()));
-    const words = (await bare.page.locator(name === 'simulated' ? 'h1, #contradiction, .story' : 'body').allInnerTexts()).join('\n') + '\n';
+    const words = (await bare.page.locator(name === 'simulated' ? 'h1, #contradiction, .story, .steps > ol' : 'body').allInnerTexts()).join('\n') + '\n';
     const golden = new URL(`golden/${name}.txt`, import.meta.url);
     if (process.env.FL_REWRITE) writeFileSync(golden, words);
     assert.equal(words, readFileSync(golden, 'utf8'));

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "frame.hpp"
+#include "html/frame.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {

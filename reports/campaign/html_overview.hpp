@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "html_writer.hpp"
+#include "html/html_writer.hpp"
 
 namespace faultline::reports {
 
