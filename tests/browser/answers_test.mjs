@@ -28,7 +28,7 @@ const answers = {
   unknown: [/time limit/],
   outage: [/No wrong answer in/, /No write succeeded for 2.1 s after n1 was cut off/, /writes stopped for/],
   'sized-100000': [/no operation ever wrote -1/, /into the run/],
-  hunt: [/1 new, 1 matching a known issue/, /the leader is paused/, /fixed in 3.4.25/],
+  hunt: [/2 findings, 1 matching a known issue/, /the leader is paused/, /fixed in 3.4.25/],
   campaign: [/new/, /not seen the night before/, /n1 is cut off/, /accepted until 2026-12-01/, /since 2026-11-18/],
 };
 
@@ -89,7 +89,7 @@ for (const [name, patterns] of only ? [[only, answers[only]]] : Object.entries(a
       await page.setViewportSize({width, height: 700});
       wrong.push(...await brokenWords(page));
     }
-    if (name === 'simulated') assert.match(await page.locator('.cmd').first().innerText(), /faultline \w+ \S*\/moved/);
+    if (name === 'simulated') assert.equal(await page.locator('.cmd').first().innerText(), 'faultline replay .');
     await context.close();
     assert.deepEqual([...wrong, ...said], []);
   });
