@@ -113,11 +113,15 @@ class RunPage {
   }
 
   void write_finding(HtmlWriter& html) const {
+    // The picture of a simulated run would push the command off the first screen.
+    const bool opens_with_command =
+        anomaly_ == nullptr && !input_.space_time.steps.empty() && !commands_.commands.empty();
     if (!caveat(input_).empty()) html.element("p", {{"class", "caveat"}}, caveat(input_));
     if (anomaly_ != nullptr) {
       write_evidence(html, *input_.history, *anomaly_, "main", true);
     } else {
       write_leading_rule(html, input_);
+      if (opens_with_command) write_commands(html, std::span(commands_.commands).first(1), commands_.directory);
       write_steps(html);
       write_node_evidence(html, input_);
     }
@@ -125,7 +129,7 @@ class RunPage {
     if (const std::string hint = probe_hint(input_); !hint.empty())
       html.element("p", {{"class", "advice"}}, "Hint: " + hint + ".");
     // A broken rule has the first command beside its advice.
-    write_page_commands(html, node_finding_ == nullptr || !node_finding_->violation);
+    write_page_commands(html, !opens_with_command && (node_finding_ == nullptr || !node_finding_->violation));
   }
 
   void write_steps(HtmlWriter& html) const {
