@@ -146,7 +146,13 @@ min-width:0}
 .card{padding:12px 10px}
 }
 @media print{
-.framed{--edge:0px;--gap:6px;background:none;zoom:.85}
+.framed{--edge:0px;--gap:6px;background:none;zoom:.78}
+.framed>footer{padding:6px 0 0}
+.top{padding-top:0}
+.columns{grid-template-columns:repeat(2,minmax(0,1fr))}
+.config{grid-template-columns:repeat(3,minmax(0,1fr));gap:0 14px}
+.config div{padding:1px 0}
+.config dt{flex-basis:8em}
 .tabs{display:none}
 .tab-title{font-size:12pt;margin-top:10px}
 .card{padding:6px 10px}
