@@ -12,7 +12,7 @@
 #include "finding_title.hpp"
 #include "html/frame.hpp"
 #include "html/html_checks.hpp"
-#include "html/html_overview.hpp"
+#include "html_overview.hpp"
 #include "words.hpp"
 
 namespace faultline {
@@ -72,7 +72,8 @@ std::vector<std::pair<std::string, std::string>> tested_amounts(const CampaignRe
     const auto with_result = static_cast<std::size_t>(std::ranges::count_if(report.test_marks, has_result));
     amounts.emplace_back("Tests of the Raft suite", share_text(with_result, report.test_marks.size()));
   }
-  if (report.hunt && report.hunt->episodes > 0) amounts.emplace_back("Fault sequences", grouped(report.hunt->episodes));
+  if (report.hunt && report.hunt->episodes > 0)
+    amounts.emplace_back("Random fault sequences", grouped(report.hunt->episodes));
   std::set<std::string> planned, run;
   if (report.hunt) planned.insert(report.hunt->workloads_never_run.begin(), report.hunt->workloads_never_run.end());
   for (const CampaignCell& cell : report.cells) {
@@ -82,9 +83,7 @@ std::vector<std::pair<std::string, std::string>> tested_amounts(const CampaignRe
   amounts.emplace_back("Workloads", share_text(run.size(), planned.size()));
   const auto& faults = report.coverage.faults;
   const auto effective = std::ranges::count_if(faults, [](const auto& fault) { return fault.second.bit > 0; });
-  if (!faults.empty())
-    amounts.emplace_back("Kinds of faults that took effect",
-                         share_text(static_cast<std::size_t>(effective), faults.size()));
+  if (!faults.empty()) amounts.emplace_back("Kinds of faults that took effect", std::to_string(effective));
   amounts.emplace_back("Operations", grouped(report.coverage.operations));
   return amounts;
 }
@@ -102,7 +101,7 @@ void write_what_was_tested(HtmlWriter& html, const CampaignReport& report) {
   if (never == 0) return;
   html.open("p", {{"class", "advice"}}).text("Not tested: ");
   html.element("a", {{"href", "#coverage"}}, fmt::format("{} of {}", never, counted(situations.size(), "situation")));
-  html.text(", which never happened.").close("p");
+  html.text(", which the random faults were not seen to reach.").close("p");
 }
 
 void write_checks_card(HtmlWriter& html, const CampaignReport& report) {
@@ -124,15 +123,15 @@ void write_campaign_summary(HtmlWriter& html, const CampaignReport& report, cons
     write_card(column, {fmt::format("What this {} tested", report.nights.empty() ? subject : "night")},
                [&report](HtmlWriter& card) { write_what_was_tested(card, report); });
     // With earlier nights, each finding has its row below.
-    if (extras.trends.empty()) write_other_finding_links(column, report);
+    if (extras.trends.empty() || campaign_counts(report).fresh > 1) write_other_finding_links(column, report);
   };
+  // Without anything to fix, the last nights are the news.
+  const bool is_quiet = leading == nullptr && campaign_exit_code(report) == 0;
+  if (is_quiet) write_last_nights(html, report, extras.trends);
   write_columns(html, ColumnWidths::wide_and_narrow, news, tested);
-  write_last_nights(html, report, extras.trends);
-  write_columns(
-      html, ColumnWidths::even, [&report](HtmlWriter& column) { write_changes_card(column, changes_of(report)); },
-      [&](HtmlWriter& column) {
-        if (leading != nullptr) write_checks_card(column, report);
-      });
+  if (!is_quiet) write_last_nights(html, report, extras.trends);
+  write_changes_card(html, changes_of(report));
+  if (leading != nullptr) write_checks_card(html, report);
   if (!extras.written_in.empty())
     html.element("span", {{"id", "written-in"}, {"hidden", "hidden"}}, outside(extras.written_in, 1000));
 }
@@ -173,7 +172,7 @@ std::string render_campaign_page(const CampaignReport& report, const CampaignExt
        .verdict = headline,
        .sentence = plain_sentence(campaign_page_sentence(report)),
        .tabs = {{"summary", "Summary", [&](HtmlWriter& html) { write_campaign_summary(html, report, extras); }},
-                {"findings", leading_finding(report) == nullptr ? "Known findings" : "More findings", findings_tab},
+                {"findings", "Other findings", findings_tab},
                 {"runs", "Runs", [&report](HtmlWriter& html) { write_runs_tab(html, report); }},
                 {"coverage", "Coverage", [&report](HtmlWriter& html) { write_campaign_coverage(html, report); }},
                 {"configuration", "Configuration", configuration}},

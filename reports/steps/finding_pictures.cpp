@@ -4,7 +4,7 @@
 
 #include <algorithm>
 #include <set>
-#include <tuple>
+#include <utility>
 
 #include "finding_title.hpp"
 #include "story.hpp"
@@ -34,6 +34,14 @@ void add_lifelines(StepPicture& picture, std::set<std::string> nodes) {
   picture.nodes.assign(shown.begin(), shown.end());
   std::ranges::stable_sort(picture.nodes, {},
                            [](const std::string& name) { return std::pair(name.starts_with("client"), name.size()); });
+}
+
+// The name of a node keeps its case.
+std::string capitalised_step(std::string text) {
+  for (const std::string_view word : {"the ", "client ", "it "}) {
+    if (text.starts_with(word)) text.front() = static_cast<char>(text.front() - 'a' + 'A');
+  }
+  return text;
 }
 
 PictureRow label_of_step(const FindingAccount::Step& step, bool is_finding) {
@@ -87,12 +95,12 @@ PictureStep step_of_sentence(std::string_view sentence) {
   const std::size_t bracket = sentence.rfind(". (");
   const bool is_timed = bracket != std::string_view::npos && sentence.ends_with("s)") && sentence.size() - bracket < 16;
   if (!is_timed) return {.text = without_full_stop(outside(sentence, 600))};
-  return {.text = outside(sentence.substr(0, bracket), 600),
+  return {.text = capitalised_step(outside(sentence.substr(0, bracket), 600)),
           .time = outside(sentence.substr(bracket + 3, sentence.size() - bracket - 4))};
 }
 
 PictureRow label_of_simulated_step(const SpaceTime::Step& step, const SpaceTime& end) {
-  if (step.is_violation) return {DrawnKind::event, {step.node}, "violation", true};
+  if (step.is_violation) return {DrawnKind::event, {step.node}, "finding", true};
   const auto span = std::ranges::find_if(
       end.spans, [&step](const SpaceTime::Span& one) { return one.node == step.node && one.from == step.time; });
   if (span == end.spans.end()) return {DrawnKind::operation, {step.node}, std::to_string(step.number)};
@@ -125,7 +133,7 @@ StepPicture picture_of_account(const FindingAccount& account, const std::string&
   for (const FindingAccount::Step& step : std::span(account.steps).subspan(first)) {
     const bool is_finding = &step == &account.steps.back();
     PictureStep& drawn = picture.steps.emplace_back();
-    drawn.text = is_finding && !ending.empty() ? ending : outside(step.text, 600);
+    drawn.text = is_finding && !ending.empty() ? ending : capitalised_step(outside(step.text, 600));
     drawn.time = step.time == no_time ? "" : to_text(step.time.time_since_epoch());
     drawn.is_finding = is_finding;
     const bool has_node = std::ranges::any_of(step.nodes, [](const std::string& node) { return !node.empty(); });
@@ -174,7 +182,13 @@ StepPicture picture_of_story(std::span<const std::string> story, const SpaceTime
     if (step.number <= first || step.number > story.size()) continue;
     PictureStep& drawn = picture.steps[step.number - first - 1];
     drawn.is_finding = step.is_violation;
-    if (!step.node.empty()) drawn.rows.push_back(label_of_simulated_step(step, end));
+    const bool repeats_label = previous != nullptr && previous->node == step.node && previous->time == step.time;
+    if (!step.node.empty() && (step.is_violation || !repeats_label))
+      drawn.rows.push_back(label_of_simulated_step(step, end));
+    // A partition is a step of no node in particular.
+    const std::string subject = drawn.text.substr(0, drawn.text.find(" is cut off from "));
+    if (step.node.empty() && std::ranges::count(end.nodes, subject) > 0)
+      drawn.rows.push_back({DrawnKind::event, {subject}, "cut off"});
     if (previous != nullptr) {
       for (PictureRow& row : simulated_arrows(end, previous->time, step))
         picture.steps[previous->number - first - 1].rows.push_back(std::move(row));
@@ -198,13 +212,15 @@ StepPicture picture_of_run(const ReportInput& input) {
                             repeats_sentence ? finding_title(found.front().detector, found.front().cause) : "");
 }
 
-std::map<std::string, StepPicture> pictures_of_findings(const ReportInput& input) {
-  std::map<std::string, StepPicture> pictures;
-  const std::vector<Finding> found = findings(input);
-  for (const Finding& finding : found) {
-    if (finding.violation) pictures.emplace(finding.cause, picture_of_rule(*finding.violation));
+std::vector<std::pair<std::string, StepPicture>> pictures_of_findings(const ReportInput& input) {
+  std::vector<std::pair<std::string, StepPicture>> pictures;
+  for (const Finding& finding : findings(input)) {
+    if (finding.violation) {
+      pictures.emplace_back(finding.cause, picture_of_rule(*finding.violation));
+    } else if (pictures.empty()) {
+      pictures.emplace_back(finding.cause, picture_of_run(input));
+    }
   }
-  if (!found.empty()) pictures.try_emplace(found.front().cause, picture_of_run(input));
   return pictures;
 }
 

@@ -13,13 +13,12 @@ const answers = {
   'lost-write': [/Acknowledged write 16 is gone after n1 lost power/, /into the run/, /3 pages/],
   'lock-held-twice': [/Two clients held lock1 for 1.53 s/, /into the run/, /\+60 s/],
   'fractured-set': [/has 1 without 2/, /into the run/, /partition n1 \| n2 n3/],
-  crashed: [/n2 ended without being asked to/, /into the run/, /after n2 was killed/, /panic: tocommit/, /observed, not proved/],
+  crashed: [/n2 ended without being asked to/, /into the run/, /after n2 was killed/, /panic: tocommit/],
   'no-restart': [/n2 did not start again/, /into the run/, /ends before its snapshot/],
   logged: [/n2 logged a fatal error/, /into the run/, /Write of size 8/],
   stalled: [/no node served writes within 30 s/, /into the run/, /n2 write: no leader/],
   'lost-appends': [/2 acknowledged appends are in no final read/, /before n2 was killed/, /append 4 to key 0/],
-  invariant: [/n1 and n2 both led in term 2/, /into the run/, /after n2 was killed/, /n2, start 2: leader in term 2/,
-    /n1 leader in term 2 · n2 follower in term 2/],
+  invariant: [/n1 and n2 both led in term 2/, /into the run/, /after n2 was killed/, /n2, start 2: leader in term 2/],
   diverged: [/n1 and n2 hold different data at index 20/, /into the run/, /digest 90ab/],
   revision: [/n2 answered a write with revision 17/, /into the run/, /event 31, n1/],
   asserted: [/n2 failed its assertion "the log is contiguous"/, /into the run/, /wal.go/],
@@ -27,10 +26,10 @@ const answers = {
   harness: [/n2 did not become ready within 30 s/, /address already in use/],
   vacuous: [/partition dropped no packet/],
   unknown: [/time limit/],
-  outage: [/No wrong answer in/, /No write succeeded for 2.1 s after n1 was cut off/, /into the run/],
+  outage: [/No wrong answer in/, /No write succeeded for 2.1 s after n1 was cut off/, /writes stopped for/],
   'sized-100000': [/no operation ever wrote -1/, /into the run/],
-  hunt: [/1 new, 1 matching a known issue/, /the leader is paused/, /fixed in 3.4.25/],
-  campaign: [/new/, /[Kk]nown failures/, /1 earlier finding was not seen/, /intermittent/, /since 2026-11-18/],
+  hunt: [/2 findings, 1 matching a known issue/, /the leader is paused/, /fixed in 3.4.25/],
+  campaign: [/new/, /not seen the night before/, /n1 is cut off/, /accepted until 2026-12-01/, /since 2026-11-18/],
 };
 
 const run = words => spawnSync(faultline, words.split(' '), {cwd: pages, encoding: 'utf8'});
@@ -49,8 +48,8 @@ const firstScreen = page => page.evaluate(() => {
   return text.replace(/\s+/g, ' ');
 });
 
-// The words of a hunt's tables that lie on more than one line.
-const brokenWords = page => page.evaluate(() => [...document.querySelectorAll('.overview')].flatMap(table => {
+// The words of a hunt's list of findings that lie on more than one line.
+const brokenWords = page => page.evaluate(() => [...document.querySelectorAll('#summary .finding-links')].flatMap(table => {
   const walker = document.createTreeWalker(table, NodeFilter.SHOW_TEXT), range = document.createRange(), broken = [];
   while (walker.nextNode()) {
     for (const word of walker.currentNode.data.matchAll(/\S+/g)) {
@@ -68,7 +67,7 @@ for (const [name, patterns] of only ? [[only, answers[only]]] : Object.entries(a
     // As Jenkins serves it.
     const bare = await open(browser, pathOf(name), {script: false});
     await bare.page.evaluate(() => document.querySelectorAll('style').forEach(sheet => sheet.remove()));
-    const words = (await bare.page.locator(name === 'simulated' ? 'h1, #contradiction, .story' : 'body').allInnerTexts()).join('\n') + '\n';
+    const words = (await bare.page.locator(name === 'simulated' ? 'h1, #contradiction, .story, .steps > ol' : 'body').allInnerTexts()).join('\n') + '\n';
     const golden = new URL(`golden/${name}.txt`, import.meta.url);
     if (process.env.FL_REWRITE) writeFileSync(golden, words);
     assert.equal(words, readFileSync(golden, 'utf8'));
@@ -90,7 +89,7 @@ for (const [name, patterns] of only ? [[only, answers[only]]] : Object.entries(a
       await page.setViewportSize({width, height: 700});
       wrong.push(...await brokenWords(page));
     }
-    if (name === 'simulated') assert.match(await page.locator('.cmd').first().innerText(), /faultline \w+ \S*\/moved/);
+    if (name === 'simulated') assert.equal(await page.locator('.cmd').first().innerText(), 'faultline replay .');
     await context.close();
     assert.deepEqual([...wrong, ...said], []);
   });
