@@ -191,7 +191,7 @@ void add_operations(RunChart& chart, const History& history, const ChartAxis& ax
   std::vector<bool> is_request;
   // The poll of a watch succeeds on a member that serves nothing.
   for (const std::string& f : history.functions()) is_request.push_back(f != "watch");
-  std::unordered_set<std::int64_t> cells;
+  std::unordered_set<std::int64_t> dotted;
   chart.successes.resize(history.operation_count() > 0 ? RunChart::bins : 0);
   for (OperationIndex o = 0; o < history.operation_count(); ++o) {
     const EventIndex invoked = history.invoked(o), completed = history.completed(o);
@@ -205,7 +205,7 @@ void add_operations(RunChart& chart, const History& history, const ChartAxis& ax
     const RunChart::Dot dot{axis.at(from), static_cast<double>(took.count()) * seconds_per_tick, outcome};
     const auto row = static_cast<std::int64_t>(std::log10(static_cast<double>(took.count())) * cells_per_decade);
     const auto column = static_cast<std::int64_t>(dot.at * cells_across);
-    if (cells.insert(row << 16 | column << 2 | static_cast<std::int64_t>(outcome)).second)
+    if (dotted.insert(row << 16 | column << 2 | static_cast<std::int64_t>(outcome)).second)
       chart.latencies.push_back(dot);
   }
 }

@@ -1,8 +1,8 @@
 // The page as a document: well-formed, accessible in structure, consistent with verdict.json, and closed to everything outside.
 #include "history/base/sha256.hpp"
 #include "markup.hpp"
-#include "reports/html/page_commands.hpp"
 #include "reports/html/style_sheet.hpp"
+#include "reports/run_page/page_commands.hpp"
 #include "reports/story.hpp"
 #include "samples.hpp"
 

@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "reports/html/html_checks.hpp"
-#include "reports/html/page_commands.hpp"
 #include "reports/pictures/run_chart.hpp"
 #include "reports/run/run_account.hpp"
+#include "reports/run_page/page_commands.hpp"
 
 namespace faultline {
 namespace {

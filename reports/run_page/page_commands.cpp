@@ -7,8 +7,8 @@
 #include <string_view>
 #include <utility>
 
-#include "frame.hpp"
 #include "history/base/phrases.hpp"
+#include "html/frame.hpp"
 #include "run/deployment_words.hpp"
 #include "words.hpp"
 

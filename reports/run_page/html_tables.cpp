@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "facts.hpp"
-#include "html_parts.hpp"
+#include "html/html_parts.hpp"
 #include "run/faults.hpp"
 #include "story.hpp"
 #include "words.hpp"

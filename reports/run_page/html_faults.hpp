@@ -3,7 +3,7 @@
 
 #include <faultline/history.hpp>
 
-#include "html_writer.hpp"
+#include "html/html_writer.hpp"
 #include "run/run_account.hpp"
 
 namespace faultline::reports {

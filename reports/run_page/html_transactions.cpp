@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "html_parts.hpp"
+#include "html/html_parts.hpp"
 #include "isolation.hpp"
 #include "words.hpp"
 

@@ -10,12 +10,12 @@
 #include <string_view>
 
 #include "facts.hpp"
-#include "frame.hpp"
-#include "html_broken_rule.hpp"
-#include "html_checks.hpp"
+#include "html/frame.hpp"
+#include "html/html_broken_rule.hpp"
+#include "html/html_checks.hpp"
+#include "html/html_parts.hpp"
+#include "html/html_writer.hpp"
 #include "html_faults.hpp"
-#include "html_parts.hpp"
-#include "html_writer.hpp"
 #include "isolation.hpp"
 #include "page_commands.hpp"
 #include "page_data/page_data.hpp"

@@ -5,7 +5,7 @@
 #include <faultline/explain.hpp>
 
 #include "facts.hpp"
-#include "html_parts.hpp"
+#include "html/html_parts.hpp"
 #include "pictures/timeline_svg.hpp"
 #include "words.hpp"
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "facts.hpp"
-#include "html_parts.hpp"
+#include "html/html_parts.hpp"
 #include "pictures/timeline_svg.hpp"
 #include "prefix_caveat.hpp"
 #include "story.hpp"

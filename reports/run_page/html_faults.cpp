@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "frame.hpp"
+#include "html/frame.hpp"
 #include "pictures/chart_axis.hpp"
 #include "pictures/run_chart.hpp"
 #include "words.hpp"

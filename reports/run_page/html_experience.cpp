@@ -1,7 +1,7 @@
 // What the run was like: the outages of each member, latencies by fault, errors by kind.
 #include <algorithm>
 
-#include "html_parts.hpp"
+#include "html/html_parts.hpp"
 #include "run/experience.hpp"
 #include "run/run_account.hpp"
 #include "words.hpp"

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "html_broken_rule.hpp"
-#include "html_parts.hpp"
+#include "html/html_broken_rule.hpp"
+#include "html/html_parts.hpp"
 #include "page_commands.hpp"
 #include "pictures/timeline_svg.hpp"
 #include "properties/program_properties.hpp"
