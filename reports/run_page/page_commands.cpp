@@ -9,7 +9,7 @@
 
 #include "history/base/phrases.hpp"
 #include "html/frame.hpp"
-#include "run/deployment_words.hpp"
+#include "properties/deployment_words.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {

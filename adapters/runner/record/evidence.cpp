@@ -4,9 +4,9 @@
 #include <array>
 
 #include "adapters/maelstrom/figures.hpp"
+#include "checks/run_figures.hpp"
 #include "fault_goals.hpp"
 #include "history/base/phrases.hpp"
-#include "run_figures.hpp"
 #include "run_info.hpp"
 
 namespace faultline::runner {

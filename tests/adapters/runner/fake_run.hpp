@@ -8,7 +8,7 @@
 #include <functional>
 
 #include "adapters/runner/episodes/playing.hpp"
-#include "adapters/runner/record/run_properties.hpp"
+#include "adapters/runner/record/checks/run_properties.hpp"
 #include "adapters/runner/run_plan.hpp"
 #include "fake_cluster.hpp"
 

@@ -7,8 +7,8 @@
 
 #include <gtest/gtest.h>
 
+#include "adapters/runner/record/checks/run_figures.hpp"
 #include "adapters/runner/record/evidence.hpp"
-#include "adapters/runner/record/run_figures.hpp"
 #include "fake_run.hpp"
 #include "tests/support/cases.hpp"
 

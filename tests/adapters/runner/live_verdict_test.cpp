@@ -7,7 +7,7 @@
 
 #include <set>
 
-#include "adapters/runner/record/run_properties.hpp"
+#include "adapters/runner/record/checks/run_properties.hpp"
 #include "adapters/runner/run_plan.hpp"
 #include "fake_run.hpp"
 #include "nemesis/episodes/situations.hpp"
