@@ -37,6 +37,11 @@ void expect_suggestions(const Guesses& guesses) {
   for (const auto& [line, meant] : guesses) expect_one_error(line, "did you mean '" + meant + "'?");
 }
 
+TEST(CommandLine, RepeatedTestsAddUp) {
+  EXPECT_EQ(typed_line("suite --test restart --test figure-8").value().list("test"),
+            (std::vector<std::string>{"restart", "figure-8"}));
+}
+
 TEST(CommandLine, AValueFollowsASpaceOrAnEqualsSignAndTheLastOneCounts) {
   const auto run = typed_line("run --nodes 4 --nodes=5 -wset --bin x --set keys=2 --set=rate=9/s -v --time-limit 2 m");
   ASSERT_TRUE(run.ok()) << run.error().to_string();

@@ -71,6 +71,9 @@ class CommandLineReader {
       refuse(fmt::format("{0} needs a value: {0} {1}", typed.spelling, option->placeholder));
     } else if (option->name == "set") {
       line_.keys.push_back(*text);
+    } else if (option->name == "test" && line_.options.contains("test")) {
+      // A later value replaces an earlier one, but a test that was named must not be left out silently.
+      line_.options["test"] += "," + *text;
     } else {
       line_.options[option->name] = *text;
     }
