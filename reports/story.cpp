@@ -64,7 +64,8 @@ std::string valid_sentence(const ReportInput& input) {
   };
   const auto faults = static_cast<std::uint64_t>(std::ranges::count_if(account.faults, has_struck));
   std::string text = "No wrong answer in " + counted(input.history->operation_count(), "operation");
-  if (input.verdict->keys > 1) text += " on " + counted(input.verdict->keys, "key");
+  // The sentence of a deployment has its own count of keys.
+  if (input.verdict->keys > 1 && !is_deployment(input)) text += " on " + counted(input.verdict->keys, "key");
   if (faults > 0) text += ", under " + counted(faults, "fault");
   text += ".";
   if (const std::string of_cluster = is_deployment(input) ? deployment_sentence(input) : ""; !of_cluster.empty())

@@ -395,7 +395,7 @@ class LiveRun {
       const OnlineFinding found = watch_->violation(told_);
       const bool worded = found.key.is_string() || found.key.is_keyword();
       const std::string key = escape_controls(worded ? std::string(found.key.as_text()) : found.key.to_string());
-      console_.note(fmt::format("violation found at {}: no order explains {}events up to line {} ({}); {}",
+      console_.note(fmt::format("finding at {}: no order explains {}events up to line {} ({}); {}",
                                 to_text(found.found.time_since_epoch()),
                                 found.key.is_null() ? "" : "key " + key + "'s ", found.event + 1,
                                 to_text(found.time.time_since_epoch()), goes_on ? "going on" : "stopping"));

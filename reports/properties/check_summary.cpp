@@ -70,4 +70,16 @@ std::string checks_for_terminal(const std::vector<Property>& properties, std::st
   return text + count_of_checks(properties, has_finding);
 }
 
+std::string checks_for_markdown(const std::vector<Property>& properties) {
+  std::vector<Property> notable, passed;
+  for (const Property& property : properties) {
+    const bool has_only_evidence = property.state() == Property::State::held && property_details(property).size() < 2;
+    (has_only_evidence ? passed : notable).push_back(property);
+  }
+  if (passed.empty()) return properties_for_markdown(notable);
+  return fmt::format("{}<details><summary>{} passed</summary>\n\n{}</details>\n\n", properties_for_markdown(notable),
+                     counted(passed.size(), notable.empty() ? "check" : "other check"),
+                     properties_for_markdown(passed));
+}
+
 }  // namespace faultline::reports

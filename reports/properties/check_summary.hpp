@@ -1,4 +1,4 @@
-// The checks of a result as a terminal shows them: what has passed is counted, and nothing is said twice.
+// The checks of a result as a terminal and a job summary show them: what has passed is counted, and nothing is said twice.
 #pragma once
 
 #include <string>
@@ -16,5 +16,8 @@ namespace faultline::reports {
 //
 // A reason that `sentence` has given is left out. Beside a finding, what was not tested is only counted too.
 std::string checks_for_terminal(const std::vector<Property>& properties, std::string_view sentence);
+
+// A table of the checks that have something to say, and a fold that counts and lists the others.
+std::string checks_for_markdown(const std::vector<Property>& properties);
 
 }  // namespace faultline::reports

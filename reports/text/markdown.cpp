@@ -10,6 +10,7 @@
 #include "escapes.hpp"
 #include "facts.hpp"
 #include "prefix_caveat.hpp"
+#include "properties/check_summary.hpp"
 #include "properties/property_list.hpp"
 #include "run/goal_list.hpp"
 #include "story.hpp"
@@ -139,7 +140,7 @@ std::string render_markdown(const ReportInput& input) {
                      (caveat(input).empty() ? "" : prose(caveat(input)) + "\n\n");
   if (!found.empty() && found.front().violation) text += prose(advice_line(found.front())) + "\n\n";
   for (const std::string& gap : gap_lines_without_properties(input)) text += "Not tested: " + prose(gap) + "\n\n";
-  text += properties_for_markdown(run_properties(input)) + facts_table(input);
+  text += checks_for_markdown(run_properties(input)) + facts_table(input);
   std::string commands_text;
   for (const Command& command : commands(input))
     commands_text += command.line + (command.note.empty() ? "" : "  # " + command.note) + "\n";

@@ -106,8 +106,7 @@ void compare_with_online(ReportInput& input, Progress& console) {
     input.ending = Ending::harness_failure;
     input.failure = std::move(defect);
   } else if (!input.online->violations.empty() && input.verdict->kind != VerdictKind::invalid) {
-    console.note(
-        "the online check proved a violation that the check after the run could not confirm within its limits");
+    console.note("the online check proved a finding that the check after the run could not confirm within its limits");
   }
 }
 
