@@ -47,12 +47,16 @@ std::string stop_text(const ReportInput& input) {
   for (const KeyVerdict& key : input.verdict->by_key) {
     if (key.kind == VerdictKind::unknown && reason.empty()) reason = key.reason;
   }
-  const auto at_limit = [](std::string_view name, const std::string& amount) {
-    return fmt::format("The search stopped at the {} limit ({}raise it with --{}-limit)", name,
-                       amount.empty() ? "" : amount + "; ", name);
+  const auto at_limit = [](std::string_view name, const std::string& amount, std::string_view option) {
+    return fmt::format("The search stopped at the {} limit ({}raise it with --{})", name,
+                       amount.empty() ? "" : amount + "; ", option);
   };
-  if (reason == stopped_by_time) return at_limit("time", input.time_limit ? to_text(*input.time_limit) : "");
-  if (reason == stopped_by_memory) return at_limit("memory", input.memory_limit ? bytes_text(*input.memory_limit) : "");
+  // The --time-limit of a run is that of its workload.
+  const char* const time_option = input.run && !input.run->exact_repeat ? "check-time-limit" : "time-limit";
+  if (reason == stopped_by_time)
+    return at_limit("time", input.time_limit ? to_text(*input.time_limit) : "", time_option);
+  if (reason == stopped_by_memory)
+    return at_limit("memory", input.memory_limit ? bytes_text(*input.memory_limit) : "", "memory-limit");
   return "The search stopped (" + spoken(reason) + ")";
 }
 
@@ -412,8 +416,9 @@ std::vector<Command> commands(const ReportInput& input) {
   if (input.run) {
     const std::string repeat =
         input.run->repeat.empty() ? on("replay", input.run->directory) : spoken(input.run->repeat);
-    list.push_back({repeat, input.run->exact_repeat ? "exact: repeats every step"
-                                                    : "same schedule only: a live system may behave differently"});
+    const char* const live_note = is_deployment(input) ? "a live system may behave differently"
+                                                       : "same schedule only: a live system may behave differently";
+    list.push_back({repeat, input.run->exact_repeat ? "exact: repeats every step" : live_note});
   }
   const bool unjudged = unchecked(input);
   if (input.run && unjudged) list.push_back({on("report", input.run->directory), "checks the recorded history"});

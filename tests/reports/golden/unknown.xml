@@ -8,7 +8,7 @@
       <property name="operations" value="2131 succeeded, 49 failed, 20 indeterminate"/>
     </properties>
     <testcase classname="register × partition+kill+pause" name="linearizability" time="0.210">
-      <skipped message="The search stopped at the time limit (30 s; raise it with --time-limit): 37 of 40 keys are valid, 3 are undecided. Nothing is proved about those."/>
+      <skipped message="The search stopped at the time limit (30 s; raise it with --check-time-limit): 37 of 40 keys are valid, 3 are undecided. Nothing is proved about those."/>
     </testcase>
   </testsuite>
 </testsuites>
