@@ -188,6 +188,8 @@ std::string broken_rule_title(std::string_view signature) {
 std::string finding_title(std::string_view finding_class, std::string_view cause) {
   if (finding_class == broken_rule_class || cause.starts_with(broken_rule_class))
     return broken_rule_title(without_opening(cause, broken_rule_class));
+  // A campaign files a wrong answer under the divergence that it came with, and tells of that divergence.
+  if (cause.starts_with("diverged: ")) finding_class = "diverged";
   const std::string_view kind = kind_of(finding_class, cause);
   for (const std::string_view title : {title_in(titles_by_cause, cause), title_in(titles_by_kind, kind)}) {
     if (!title.empty()) return std::string(title);

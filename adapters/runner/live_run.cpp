@@ -54,9 +54,10 @@ class LiveRun {
     }
     if (config_.system.is_running()) {
       const auto& described = config_.system.description;
-      console_.note(fmt::format("up to {} operations a second, on keys under {} alone, which are removed in the end{}",
-                                config_.rate, target_.describe().at("key prefix"),
-                                described && !described->client.has_setup ? " if the client supports `delete`" : ""));
+      console_.note(
+          fmt::format("up to {} operations a second, on keys of its own under {}, which are removed in the end{}",
+                      config_.rate, target_.describe().at("key prefix"),
+                      described && !described->client.has_setup ? " if the client supports `delete`" : ""));
       if (!described && compares_running_members() && !config_.system.access.skips_hashkv)
         console_.note(
             "the run ends with HashKV, which reads each member's whole database; --skip-hashkv leaves it out");

@@ -146,7 +146,7 @@ std::string render_campaign_markdown(const CampaignReport& report) {
     cells += fmt::format("| {} | {} | {} | {} |\n", as_code(c.target), as_code(c.workload),
                          as_code(mix_text(report, c.nemesis)), cell_text(c));
   parts.push_back(cells +
-                  "\n✓ passed, ✗ a finding, k a known finding, ? no verdict, ! broke, ○ a fault had no effect, "
+                  "\n✓ passed, ✗ a finding, k a known finding, ? no verdict, ! broke, ○ a fault was not tested, "
                   "– not done\n");
   parts.push_back(notes_text("Broken runs", report.broken));
   parts.push_back(notes_text("Runs without a verdict", report.unknowns));

@@ -220,7 +220,7 @@ std::string runs_phrase(const CampaignReport& report) {
   add(counts.violated, "had a finding");
   add(counts.known, "had a known finding");
   add(counts.unknown, "had no verdict");
-  add(counts.idle, "had a fault that took no effect");
+  add(counts.idle, "left a requested fault untested");
   add(counts.broken, "broke");
   add(meant_to_fail, meant_to_fail == 1 ? "was meant to fail" : "were meant to fail");
   const std::string done = counts.done < counts.runs ? grouped(counts.done) + " of " : "";

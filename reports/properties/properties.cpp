@@ -112,6 +112,9 @@ void add_property(std::vector<Property>& sum, const Property& property) {
   if (same->count == 0) {
     same->unit = property.unit;
     same->evidence = property.evidence;
+  } else if (property.id == "failover" || property.id == "recovery") {
+    // Their words explain the slowest time.
+    if (property.slowest > same->slowest) same->evidence = property.evidence;
   } else if (property.count > 0 && same->evidence != property.evidence) {
     // Words that are true of one run are no evidence for all.
     same->evidence.clear();

@@ -22,10 +22,12 @@ std::string property_evidence(const Property& property) {
     text = counted(std::max(property.count, property.attempts), outside(property.unit));
     if (property.attempts > 0) text = grouped(property.count) + " of " + text;
   }
-  if (!property.evidence.empty()) text += (text.empty() ? "" : " ") + spoken(property.evidence);
+  // The words of a timed check explain its slowest time.
+  const bool is_timed = property.id == "failover" || property.id == "recovery";
+  if (!is_timed && !property.evidence.empty()) text += (text.empty() ? "" : " ") + spoken(property.evidence);
   if (property.slowest > Duration()) text += "; slowest " + to_text(property.slowest);
-  const bool counts_waits = property.id == "failover" || property.id == "recovery";
-  if (counts_waits && property.count < property.attempts) text += "; the others were cut short or excused";
+  if (is_timed && !property.evidence.empty()) text += ", " + spoken(property.evidence);
+  if (is_timed && property.count < property.attempts) text += "; the others were cut short";
   return text;
 }
 
@@ -56,7 +58,8 @@ std::vector<std::string> property_details(const Property& property) {
     const bool has_evidence_against = property.count == 0 && property.unit.empty() && !property.evidence.empty();
     if (has_evidence_against) lines.back() += "; " + spoken(property.evidence);
   } else if (!property.doubt.empty()) {
-    lines.push_back(std::string(not_tested_label) + spoken(property.doubt));
+    // A command that has failed was tested.
+    lines.push_back((property.id == "command" ? "" : std::string(not_tested_label)) + spoken(property.doubt));
   } else if (property.count > 0) {
     lines.push_back(property_evidence(property));
   } else if (!property.lack.empty() && property.gaps.empty()) {

@@ -115,16 +115,6 @@ FaultBand band_of(const FaultRecord& fault) {
   return band;
 }
 
-// "n1, n2 and n3"
-std::string node_names(const std::set<std::string>& nodes) {
-  std::string text;
-  for (const std::string& node : nodes) {
-    if (node != *nodes.begin()) text += node == *nodes.rbegin() ? " and " : ", ";
-    text += outside(node, 80);
-  }
-  return cut(text);
-}
-
 std::string ending_word(const FaultBand& band) {
   if (band.kind == FaultKind::pause) return "resume";
   if (band.kind == FaultKind::kill) return "restart";
@@ -134,6 +124,15 @@ std::string ending_word(const FaultBand& band) {
 }
 
 }  // namespace
+
+std::string node_names(const std::set<std::string>& nodes) {
+  std::string text;
+  for (const std::string& node : nodes) {
+    if (node != *nodes.begin()) text += node == *nodes.rbegin() ? " and " : ", ";
+    text += outside(node, 80);
+  }
+  return cut(text);
+}
 
 std::vector<FaultBand> fault_bands(const History& history) {
   std::vector<FaultBand> bands;

@@ -40,6 +40,9 @@ struct FaultBand {
   }
 };
 
+// "n1, n2 and n3", escaped.
+std::string node_names(const std::set<std::string>& nodes);
+
 // When any of some faults was on.
 class FaultyTimes {
  public:

@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <ranges>
+#include <set>
 #include <span>
 #include <utility>
 
@@ -41,6 +43,26 @@ bool is_in_force(const FaultAccount& fault, Instant time) {
   return fault.from <= time && (fault.to == no_time || time <= fault.to);
 }
 
+bool takes_node_away(const FaultBand& band) {
+  const bool splits_cluster = band.kind == FaultKind::partition && band.target.find('|') != std::string::npos;
+  return splits_cluster || band.kind == FaultKind::kill || band.kind == FaultKind::pause ||
+         band.kind == FaultKind::wipe;
+}
+
+// The nodes that other faults than `own` took away for more than a moment of that time.
+std::set<std::string> others_away(std::span<const FaultAccount> faults, const FaultAccount& own, Instant from,
+                                  Duration length) {
+  constexpr Duration moment = std::chrono::milliseconds(100);
+  std::set<std::string> nodes;
+  for (const std::size_t index : faults_begun_by(faults, from + length)) {
+    const FaultAccount& other = faults[index];
+    const Instant end = other.to == no_time ? from + length : std::min(other.to, from + length);
+    if (takes_node_away(other.band) && between(std::max(other.from, from), end) > moment)
+      std::ranges::set_difference(other.band.affected, own.band.affected, std::inserter(nodes, nodes.end()));
+  }
+  return nodes;
+}
+
 // --- outages ---
 
 // What a fault has to do with an outage. A later one is the likelier cause.
@@ -72,6 +94,8 @@ void add_cause(Outage& outage, std::span<const FaultAccount> faults) {
   const FaultBand& band = faults[*outage.fault].band;
   outage.cause = likeliest == Involvement::just_ended ? band.end_in_words() : band.in_words();
   outage.precedes_cause = likeliest == Involvement::began_meanwhile;
+  const std::set<std::string> others = others_away(faults, faults[*outage.fault], outage.from, outage.lasted);
+  if (!others.empty()) outage.also_away = node_names(others) + (others.size() == 1 ? " was" : " were") + " away too";
 }
 
 std::vector<Outage> outages_in(const RequestWaits& waits, bool of_reads, std::span<const FaultAccount> faults) {
@@ -171,9 +195,8 @@ std::size_t first_fault_of_absence(std::span<const FaultAccount> faults, std::si
   for (const std::size_t index : faults_begun_by(faults.first(last), faults[last].from)) {
     const FaultAccount &earlier = faults[index], &later = faults[first];
     const auto is_shared = [&](const std::string& node) { return later.band.affected.contains(node); };
-    const bool takes_node_away = earlier.band.may_lose_data() || earlier.band.kind == FaultKind::pause ||
-                                 earlier.band.kind == FaultKind::partition;
-    if (takes_node_away && is_in_force(earlier, later.from) && std::ranges::any_of(earlier.band.affected, is_shared) &&
+    if (takes_node_away(earlier.band) && is_in_force(earlier, later.from) &&
+        std::ranges::any_of(earlier.band.affected, is_shared) &&
         writes.first_success_after(settled(earlier.from)) > later.from)
       first = index;
   }
@@ -204,11 +227,12 @@ void add_failovers(RunAccount& account, const History& history, const Successful
     const bool may_have_kept_leader = account.leaders.empty() && !waits.unusual.empty() && took < interruption;
     if (may_have_kept_leader || std::exchange(fault.has_failed_over, true)) continue;
     if (took && were_clients_waiting(waits, fault.from, *took)) fault.failover = took;
+    fault.lacked_other_node = took && !others_away(account.faults, fault, fault.from, *took).empty();
   }
 }
 
 void add_recoveries(RunAccount& account, const History& history, const SuccessfulWrites& writes) {
-  EventIndex healed = 0;
+  EventIndex healed = 0, undone = 0;
   const auto add = [&](Instant next_fault) {
     if (healed == 0 || healed == none || history.time(healed) == no_time) return;
     Recovery& recovery = account.recoveries.emplace_back(Recovery{history.time(healed)});
@@ -220,10 +244,17 @@ void add_recoveries(RunAccount& account, const History& history, const Successfu
   for (const FaultAccount& fault : account.faults) {
     if (fault.band.kind == FaultKind::mark || fault.band.kind == FaultKind::load) continue;
     if (fault.band.from > healed) add(fault.from);
-    healed = std::max(healed, fault.band.undone_at);
+    healed = std::max(healed, fault.band.to);
+    undone = std::max(undone, fault.band.undone_at);
   }
+  if (healed == 0 || healed == none || history.time(healed) == no_time) return;
+  const auto lasts_until_healing = [&](const Outage& outage) {
+    return outage.is_cut_short && between(outage.from + outage.lasted, history.time(healed)) < longest_silence;
+  };
+  if (std::ranges::any_of(account.outages, lasts_until_healing) && time_of_event(history, undone) != no_time)
+    account.unserved_healing = between(history.time(healed), history.time(undone));
   // After the last healing, the clients only read. The probes of the recovery check are not in the history.
-  if (healed != none && writes.first_sent_after(time_of_event(history, healed)) != no_time) add(Instant::max());
+  if (writes.first_sent_after(history.time(healed)) != no_time) add(Instant::max());
 }
 
 // --- leaders ---
@@ -249,7 +280,8 @@ std::string Outage::length() const { return (is_cut_short ? "at least " : "") + 
 std::string Outage::sentence() const {
   const std::string text = fmt::format("No {} succeeded for {}", of_reads ? "read" : "write", length());
   if (cause.empty()) return text + ".";
-  return fmt::format("{}{} {}.", text, precedes_cause ? "; meanwhile" : " after", cause);
+  return fmt::format("{}{} {}{}{}.", text, precedes_cause ? "; meanwhile" : " after", cause,
+                     also_away.empty() ? "" : ", and ", also_away);
 }
 
 RunAccount run_account(const History& history) {

@@ -26,6 +26,7 @@ struct Outage {
   std::optional<std::size_t> fault = {};  // the index of the likeliest cause in RunAccount::faults
   std::string cause = {};                 // "the leader n1 was cut off", "n1 was restarted"
   bool precedes_cause = false;            // it had begun without that fault
+  std::string also_away = {};             // "n3 was away too", if another fault had taken a node meanwhile
 
   // "2.1 s", "at least 2.1 s"
   [[nodiscard]] std::string length() const;
@@ -43,6 +44,7 @@ struct FaultAccount {
   bool has_failed_over = false;
   // From the fault to the success of a write that was sent after it. It is absent if the clients had not been writing.
   std::optional<Duration> failover = {};
+  bool lacked_other_node = false;  // another fault took a node away for a part of that time
 };
 
 // The time from the end of the last fault in force to the success of a write that was sent afterwards.
@@ -57,6 +59,8 @@ struct RunAccount {
   std::vector<Outage> outages;       // the longest first
   RequestWait longest_write_wait;    // however short it was
   std::vector<Recovery> recoveries;
+  // How long the last healing took, if the cluster was out when it began. The clients send nothing meanwhile.
+  Duration unserved_healing{};
 
   [[nodiscard]] std::size_t leader_changes() const { return leaders.empty() ? 0 : leaders.size() - 1; }
 };

@@ -212,7 +212,7 @@ std::string SuiteReport::left_out() const {
   std::vector<std::string> parts;
   if (whole > 0) parts.push_back(counted(whole, "test"));
   if (in_part > 0) parts.push_back("parts of " + counted(in_part, whole > 0 ? "other" : "test"));
-  if (parts.empty()) return "The budget ran out before the last repeats, and plays with other settings.";
+  if (parts.empty()) return "The budget ran out before each test had been repeated, and tried with other settings.";
   return fmt::format("The budget left out {}.", join(parts, ", and "));
 }
 

@@ -126,7 +126,27 @@ TEST_F(Account, AFailoverIsTimedFromItsFaultWhateverTheLastWaitWas) {
   serve(2800, 6000);
   note_failover(2798, milliseconds(4));
   EXPECT_EQ(account().faults.at(0).failover, milliseconds(1802));
-  EXPECT_EQ(account().recoveries.at(0).took, milliseconds(11));
+  EXPECT_EQ(account().recoveries.at(0).took, milliseconds(12));
+}
+
+TEST_F(Account, AnOutageAndAFailoverSayThatAnotherNodeWasAwayToo) {
+  fault("kill", "n3", 500, 3000);
+  fault("pause", "n1", 1000, 5000);
+  serve(0, 1000);
+  refuse(1000, 3200);
+  serve(3200, 6000);
+  note_failover(3010, milliseconds(190));
+  EXPECT_EQ(sentences(), Sentences{"No write succeeded for 2.2 s after n1 was paused, and n3 was away too."});
+  EXPECT_TRUE(account().faults.at(1).lacked_other_node);
+}
+
+TEST_F(Account, TheLastHealingCountsAsRecoveryOnlyIfTheClusterWasOutUntilThen) {
+  step("start-kill", 1000, 1001, Value::map({{"kind", "kill"}, {"nodes", Value::list({"n1", "n2", "n3"})}}));
+  step("heal-all", 3000, 4500);
+  serve(0, 1000);
+  EXPECT_EQ(account().unserved_healing, Duration());
+  refuse(1000, 3000);
+  EXPECT_EQ(account().unserved_healing, milliseconds(1500));
 }
 
 TEST_F(Account, AFailoverThatNoClientWaitedForHasNoTime) {

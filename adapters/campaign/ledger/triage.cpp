@@ -132,7 +132,7 @@ CampaignReport Triage::report() const {
     cell.unknown = std::exchange(cell.idle, 0);
     if (!cell.canary)
       report.unknowns.push_back({cell.target + " × " + cell.workload + " × " + cell.nemesis,
-                                 "each of its runs had a fault that took no effect", 0});
+                                 "each of its runs left a requested fault untested", 0});
   }
   report.findings = tally_.findings();
   report.tested = goals_.sums(shard_whole_);

@@ -13,6 +13,14 @@
 namespace faultline::cli {
 namespace {
 
+// The reports keep the path, and runs/latest means another run tomorrow.
+std::filesystem::path without_link(std::filesystem::path run) {
+  if (!run.has_filename()) run = run.parent_path();
+  std::error_code is_no_link;
+  const std::filesystem::path target = std::filesystem::read_symlink(run, is_no_link);
+  return is_no_link ? run : run.parent_path() / target;
+}
+
 Result<runner::FinishedRun> conclude_again(const RunDirectory& directory, const Settings& of_run, Console& console) {
   // The pages of a bundle stay about its finding.
   const auto saved = triage::read_finding_file(directory.file(triage::finding_file), read_run_options);
@@ -35,7 +43,7 @@ Result<void> renew_reports(const std::filesystem::path& run) {
 }
 
 int report_command(const Settings& settings, Console& console) {
-  auto directory = RunDirectory::open(settings.arguments()[0]);
+  auto directory = RunDirectory::open(without_link(settings.arguments()[0]));
   if (!directory) return fail(directory.error(), console);
   if (is_simulated(directory.value())) return report_simulation(directory.value(), console);
   auto run_settings = Settings::from_file(*find_verb("run"), directory.value().file("run.toml").string());

@@ -151,7 +151,9 @@ std::vector<SystemEvent> DeploymentRun::conclude(const History& history, Instant
       record_.first_lost_write = Instant(std::max<Duration>(record_.writes->first_lost - run_began, {}));
   }
   for (TestGoal& goal : record_.effect.goals) {
-    if (record_.was_cut_short && !goal.is_met()) goal.reason = "the run was cut short";
+    if (!record_.was_cut_short || goal.is_met()) continue;
+    goal.reason = "the run was cut short";
+    goal.sentence.clear();
   }
   probes.effect = record_.effect.text;
   probes.of_deployment = deployment_goals(record_);

@@ -96,6 +96,8 @@ EffectEvidence effect_evidence(const DeploymentConfig& deployment, const std::ve
     if (goal.makes_unknown())
       goal.reason += are_actions ? "; check that it strikes the cluster behind --endpoints"
                                  : "; if it is meant to have none, add --allow-no-effect";
+    if (goal.makes_unknown() && goal.attempts > 0 && !deployment.command.empty())
+      goal.sentence = "There is no finding, but the command may have done nothing: " + goal.reason + ".";
     return goal;
   };
   EffectEvidence evidence;

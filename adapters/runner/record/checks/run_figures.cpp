@@ -13,24 +13,17 @@
 namespace faultline::runner {
 namespace {
 
-// A time above the limit was excused, or there would be a finding. It is reported, but is no evidence for the claim.
-void add_time(Property& property, std::optional<Duration> took, Duration limit) {
-  ++property.attempts;
-  if (!took) return;
-  property.slowest = std::max(property.slowest, *took);
-  if (*took <= limit) ++property.count;
-}
-
 // The run has noted why it did not count a change of leader. Runs of 0.5.0 and earlier have no such note.
 std::string why_no_failover(const reports::RunAccount& account, const std::vector<SystemEvent>& waits) {
   const auto is_reason = [](const SystemEvent& wait) {
     return wait.result == WaitResult::not_owed && wait.nodes.empty();
   };
   const auto reason = std::ranges::find_if(waits, is_reason);
-  const std::size_t changes = account.leader_changes();
-  return fmt::format("the leader changed {}, but the limit did not apply{}",
-                     changes == 1 ? "once" : reports::counted(changes, "time"),
-                     reason == waits.end() ? "" : ": " + reason->detail);
+  const std::size_t elections = account.leader_changes();
+  const std::string text = fmt::format("a leader was elected {}, but the limit did not apply",
+                                       elections == 1 ? "once" : reports::counted(elections, "time"));
+  if (reason == waits.end()) return text;
+  return text + (elections == 1 ? ", because " : "; one reason was that ") + reason->detail;
 }
 
 void add_failovers(Property& property, const reports::RunAccount& account, const std::vector<SystemEvent>& waits) {
@@ -40,15 +33,23 @@ void add_failovers(Property& property, const reports::RunAccount& account, const
   for (const SystemEvent& wait : waits) limit = std::max(limit, wait.limit);
   property.count = 0;
   property.slowest = {};
+  property.evidence.clear();
   property.attempts =
       static_cast<std::uint64_t>(std::ranges::count(waits, WaitResult::not_observable, &SystemEvent::result));
+  const reports::FaultAccount* slowest = nullptr;
   for (const reports::FaultAccount& fault : account.faults) {
-    if (fault.has_failed_over) add_time(property, fault.failover.value_or(Duration()), limit);
+    if (!fault.has_failed_over) continue;
+    ++property.count;
+    ++property.attempts;
+    if (slowest == nullptr || fault.failover > slowest->failover) slowest = &fault;
   }
-  if (property.count > 0) return;
-  property.lack = account.leader_changes() > 0 ? why_no_failover(account, waits) : no_failover_seen;
-  if (property.slowest > limit)
-    property.lack = fmt::format("it took {}, while the limit was suspended", to_text(property.slowest));
+  if (slowest == nullptr) {
+    property.lack = account.leader_changes() > 0 ? why_no_failover(account, waits) : no_failover_seen;
+    return;
+  }
+  property.slowest = slowest->failover.value_or(Duration());
+  if (property.slowest > limit) property.evidence = "including time in which the limit was suspended";
+  if (slowest->lacked_other_node) property.evidence = "including time in which another node was away";
 }
 
 void add_recoveries(Property& property, const reports::RunAccount& account, const std::vector<SystemEvent>& waits) {
@@ -61,11 +62,18 @@ void add_recoveries(Property& property, const reports::RunAccount& account, cons
   const auto final_check = std::find_if(waits.rbegin(), waits.rend(), is_final_check);
   if (final_check == waits.rend()) return;
   property.count = property.attempts = 1;
-  for (const reports::Recovery& recovery : account.recoveries) add_time(property, recovery.took, final_check->limit);
+  property.slowest = account.unserved_healing + final_check->waited;
+  for (const reports::Recovery& recovery : account.recoveries) {
+    ++property.attempts;
+    if (recovery.took) ++property.count;
+    property.slowest = std::max(property.slowest, recovery.took.value_or(Duration()));
+  }
   // One node may take longer than the cluster, and the probes of the last check are not in the history.
   for (const SystemEvent& wait : waits) {
     if (wait.result == WaitResult::met) property.slowest = std::max(property.slowest, wait.waited);
   }
+  const bool is_over_limit = property.slowest > final_check->limit;
+  property.evidence = is_over_limit ? "including time in which the limit was suspended" : "";
 }
 
 void add_longest_outage(Property& property, const reports::RunAccount& account, const std::vector<SystemEvent>& waits) {

@@ -89,7 +89,8 @@ std::vector<Property> stated_properties(const RunConfig& config, const ProbeReco
   if (system.description && !system.description->checks.empty())
     list.push_back(stated("assertions", "command", record.why_unchecked("the cluster had not recovered")));
   if (config.faults.has_episodes())
-    list.push_back(stated("episodes", "fault sequence", "none came to its end before a finding or the time limit"));
+    list.push_back(
+        stated("episodes", "test or fault sequence", "none came to its end before a finding or the time limit"));
   if (!config.faults.packages.empty()) list.push_back(stated("faults", "fault", ""));
   return list;
 }

@@ -22,7 +22,7 @@ class Options(AsAUser):
 
     def test_a_misplaced_command_or_target_gets_advice(self):
         self.expect(f'{ONE} --cluster helm upgrade', 64, 'put it last, after --')
-        self.expect('faultline run etcd', 64, 'write --target etcd')
+        self.expect('faultline run etcd', 64, "did you mean '--target etcd'")
         self.expect(f"{ONE} -- 'a && b'", 64, "--command 'LINE'")
 
     def test_actions_need_their_parameters_and_consent_and_a_dry_run_shows_them(self):
