@@ -181,8 +181,8 @@ TEST(CampaignSentence, EachRunThatWasDoneIsCountedOnce) {
       {.runs = 28, .valid = 1, .violated = 2, .known = 3, .unknown = 4, .broken = 5, .not_run = 7, .idle = 6},
       {.canary = true, .runs = 4, .valid = 1, .violated = 1, .broken = 2}};
   EXPECT_TRUE(campaign_sentence(report).starts_with(
-      "25 of 32 runs: 1 passed, 2 had a finding, 3 had a known finding, 4 had no verdict, 6 had a fault that took no "
-      "effect, 7 broke, 2 were meant to fail. "))
+      "25 of 32 runs: 1 passed, 2 had a finding, 3 had a known finding, 4 had no verdict, 6 left a requested fault "
+      "untested, 7 broke, 2 were meant to fail. "))
       << campaign_sentence(report);
 }
 
