@@ -157,7 +157,7 @@ class ProgramProperties(AsAUser):
         data = gzip.decompress(base64.b64decode(re.search(r'id="faultline-data">([^<]*)', page)[1]))
         self.assertRegex(data, rb'"core": ?\[0, ?2\]')
         self.assertIn('finding: &lt;script', page)
-        self.expect(f'faultline check h.jsonl {SAYS}', 1, "Claim c 3 operations; the program's word, without a certificate")
+        self.expect(f'faultline check h.jsonl {SAYS} --verbose', 1, "Claim c 3 operations; the program's word, without a certificate")
         self.assertNotIn('\x1b', page + self.said)
         self.expect(f'faultline shrink h.jsonl {SAYS}', 1, 'no operation is removed')
 
