@@ -156,7 +156,7 @@ class ProgramProperties(AsAUser):
         self.assertEqual(set(re.findall(r'data-op="(\d+)"', re.search(r'property-a-wide.*?</svg>', page, re.S)[0])), {'0', '2'})
         data = gzip.decompress(base64.b64decode(re.search(r'id="faultline-data">([^<]*)', page)[1]))
         self.assertRegex(data, rb'"core": ?\[0, ?2\]')
-        self.assertIn('finding: &lt;script', page)
+        self.assertIn('broken: &lt;script', page)
         self.expect(f'faultline check h.jsonl {SAYS} --verbose', 1, "Claim c 3 operations; the program's word, without a certificate")
         self.assertNotIn('\x1b', page + self.said)
         self.expect(f'faultline shrink h.jsonl {SAYS}', 1, 'no operation is removed')
