@@ -177,7 +177,7 @@ class ProgramProperties(AsAUser):
 
     def test_a_property_without_evidence_is_not_a_pass(self):
         self.write('failed.jsonl', self.read('h.jsonl').replace('"ok"', '"fail"'))
-        for options, said, message in [('h.jsonl', {'state': 'unknown', 'why': 'no final read'}, 'no final read'),
+        for options, said, message in [('h.jsonl', {'state': 'unknown', 'why': 'no final read'}, 'was not tested: no final read'),
                                        ('h.jsonl --model register', {'state': 'unknown'}, 'could not decide'),
                                        ('h.jsonl', {'state': 'held', 'count': 0}, 'not tested: the program found no case'),
                                        ('failed.jsonl', HELD, 'no operation succeeded')]:

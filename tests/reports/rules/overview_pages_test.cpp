@@ -37,7 +37,7 @@ FindingAccount account_of_nodes(int nodes) {
 }
 
 SuiteReport suite_with_failure(bool is_known, int nodes = 3) {
-  SuiteReport report{.system = "mykv", .commit = "7d41b0a", .utc = "2027-01-02 02:17:00 UTC", .folder = "/work/out"};
+  SuiteReport report{.system = "mykv", .commit = "7d41b0a", .utc = "2027-01-02 02:17:00 UTC", .folder = "/srv/ci/out"};
   const SuiteState state = is_known ? SuiteState::known : SuiteState::failed;
   report.tests = {
       {"Replication", "snapshot-install", "A snapshot brings the whole state", "", "", "", {{"plain", state}}},
@@ -81,7 +81,7 @@ SuiteReport pull_request(bool is_green) {
 }
 
 struct Night {
-  CampaignReport report{.name = "nightly", .utc = "2027-01-14 02:17:00 UTC", .folder = "/work/night"};
+  CampaignReport report{.name = "nightly", .utc = "2027-01-14 02:17:00 UTC", .folder = "/srv/ci/night"};
   CampaignExtras extras;
 
   Night() {
@@ -95,7 +95,7 @@ struct Night {
          .failed = 1,
          .runs = 9,
          .sentence = "At index 54, n3 has k4 = 7. On n1 and n2, that key is deleted.",
-         .repro = "faultline replay /work/night/findings/260ba686 --confirm",
+         .repro = "faultline replay /srv/ci/night/findings/260ba686 --confirm",
          .page = "findings/260ba686/report.html"}};
     for (int day = 1; day < 14; ++day) {
       const std::string utc = "2027-01-" + std::to_string(100 + day).substr(1) + " 02:17:00 UTC";
@@ -152,8 +152,8 @@ TEST(NightPage, ItOpensWithTheNewFindingAndShowsEachOverTheLastNights) {
 TEST(NightPage, ACommandIsRelativeToTheResultUnlessItNeedsTheCheckout) {
   Night night;
   EXPECT_TRUE(says(night.page(), ">faultline replay findings/260ba686 --confirm<"));
-  for (const char* command : {"faultline replay /work/night/findings/260ba686 --system mykv",
-                              "./faultline replay /work/night/findings/260ba686"}) {
+  for (const char* command : {"faultline replay /srv/ci/night/findings/260ba686 --system mykv",
+                              "./faultline replay /srv/ci/night/findings/260ba686"}) {
     night.report.findings.back().repro = command;
     EXPECT_TRUE(says(text_of(night.page(), "new-260ba686"), command));
     EXPECT_FALSE(says(night.page(), "Run it in the directory"));
