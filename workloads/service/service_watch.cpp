@@ -60,8 +60,6 @@ ServiceWatch::Serving ServiceWatch::first_serving(Availability::Level level) con
 void ServiceWatch::see(const Event& event) {
   advance(event.time);
   if (event.process == nemesis_process) {
-    // The clients stop there. A request that still hangs afterwards does not show that the cluster serves no other.
-    if (event.f == "heal-all" && outage_) end(*outage_, now_);
     if (faults_.see_note(event)) update_duty();
   } else if (event.type == EventType::invoke) {
     see_invocation(event);

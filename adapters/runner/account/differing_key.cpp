@@ -7,7 +7,7 @@
 #include <set>
 #include <span>
 
-#include "history/base/phrases.hpp"
+#include "reports/run/faults.hpp"
 #include "reports/words.hpp"
 
 namespace faultline::runner {
@@ -57,8 +57,7 @@ std::vector<AgreeingNodes> groups_by_answer(const KeyAnswers& key) {
 }
 
 std::string nodes_in_words(const std::vector<std::string>& nodes) {
-  if (nodes.size() == 1) return nodes.front();
-  return join({nodes.begin(), nodes.end() - 1}, ", ") + " and " + nodes.back();
+  return reports::node_names({nodes.begin(), nodes.end()});
 }
 
 bool is_absent(const Value& value) { return value.is_null() || value == Value(""); }

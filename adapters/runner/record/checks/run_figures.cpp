@@ -13,6 +13,9 @@
 namespace faultline::runner {
 namespace {
 
+// A longer time that had counted against the limit would be a finding.
+constexpr const char* beyond_limit = "including time that did not count against the limit";
+
 // The run has noted why it did not count a change of leader. Runs of 0.5.0 and earlier have no such note.
 std::string why_no_failover(const reports::RunAccount& account, const std::vector<SystemEvent>& waits) {
   const auto is_reason = [](const SystemEvent& wait) {
@@ -20,7 +23,7 @@ std::string why_no_failover(const reports::RunAccount& account, const std::vecto
   };
   const auto reason = std::ranges::find_if(waits, is_reason);
   const std::size_t elections = account.leader_changes();
-  const std::string text = fmt::format("a leader was elected {}, but the limit did not apply",
+  const std::string text = fmt::format("a leader was elected {}, but no failover could be timed",
                                        elections == 1 ? "once" : reports::counted(elections, "time"));
   if (reason == waits.end()) return text;
   return text + (elections == 1 ? ", because " : "; one reason was that ") + reason->detail;
@@ -48,7 +51,7 @@ void add_failovers(Property& property, const reports::RunAccount& account, const
     return;
   }
   property.slowest = slowest->failover.value_or(Duration());
-  if (property.slowest > limit) property.evidence = "including time in which the limit was suspended";
+  if (property.slowest > limit) property.evidence = beyond_limit;
   if (slowest->lacked_other_node) property.evidence = "including time in which another node was away";
 }
 
@@ -73,7 +76,7 @@ void add_recoveries(Property& property, const reports::RunAccount& account, cons
     if (wait.result == WaitResult::met) property.slowest = std::max(property.slowest, wait.waited);
   }
   const bool is_over_limit = property.slowest > final_check->limit;
-  property.evidence = is_over_limit ? "including time in which the limit was suspended" : "";
+  property.evidence = is_over_limit ? beyond_limit : "";
 }
 
 void add_longest_outage(Property& property, const reports::RunAccount& account, const std::vector<SystemEvent>& waits) {
