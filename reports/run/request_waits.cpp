@@ -108,8 +108,8 @@ class WaitFinder {
 
   void see_invocation(EventIndex event, OperationIndex request) {
     // Clients back off between attempts that fail.
-    const bool is_retry =
-        has_failed_ && (!was_answered(history_, request) || between(since_, asked_) >= shortest_outage);
+    const bool is_retry = has_failed_ && !is_served_after_workload(event) &&
+                          (!was_answered(history_, request) || between(since_, asked_) >= shortest_outage);
     end_wait_if_clients_stopped(
         event, is_retry ? std::max<Duration>(ordinary_pause_, std::chrono::seconds(1)) : ordinary_pause_);
     asked_ = history_.time(event);
@@ -187,6 +187,18 @@ class WaitFinder {
   // A run heals its faults when its time is up, and then only waits for the requests that are in flight.
   [[nodiscard]] bool ends_workload(EventIndex event) const {
     return history_.process(event) == nemesis_process && history_.functions()[history_.function(event)] == "heal-all";
+  }
+
+  // The pause before the final reads is the run's own. If they are served at once, the outage ended unseen in it.
+  [[nodiscard]] bool is_served_after_workload(EventIndex invocation) const {
+    EventIndex event = history_.invoked(last_request());
+    while (event < invocation && !ends_workload(event)) ++event;
+    if (event == invocation) return false;
+    for (const OperationIndex request : requests_.subspan(sent_)) {
+      if (between(history_.time(invocation), history_.time(history_.invoked(request))) > ordinary_pause_) break;
+      if (was_answered(history_, request)) return true;
+    }
+    return false;
   }
 
   void end_wait(Instant end, bool is_cut_short) {

@@ -97,6 +97,24 @@ TEST_F(Account, AnOutageThatOutlastsTheWorkloadIsALowerBound) {
   EXPECT_EQ(sentences(), Sentences{"No write succeeded for at least 1.5 s."});
 }
 
+TEST_F(Account, ThePauseAfterTheLastHealingIsNotPartOfAnOutage) {
+  serve(0, 1000);
+  refuse(1000, 3000);
+  step("heal-all", 3000, 3010);
+  refuse(3890, 3900);
+  serve(3900, 4000);
+  EXPECT_EQ(sentences(), Sentences{"No write succeeded for at least 1.99 s."});
+}
+
+TEST_F(Account, AnOutageContinuesWhenRequestsStillFailAfterTheLastHealing) {
+  serve(0, 1000);
+  refuse(1000, 3000);
+  step("heal-all", 3000, 3010);
+  refuse(3900, 5000);
+  serve(5000, 5100);
+  EXPECT_EQ(sentences(), Sentences{"No write succeeded for 4 s."});
+}
+
 TEST_F(Account, TransactionsThatOnlyReadDoNotEndAnOutageOfWrites) {
   serve(0, 1000);
   refuse(1000, 3000);
