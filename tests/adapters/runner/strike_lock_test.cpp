@@ -8,15 +8,22 @@ namespace faultline::runner {
 namespace {
 
 // A store of one key, whose first node is down.
+struct Store {
+  std::atomic<std::int64_t> value = 0;
+  std::atomic<int> clients_in_second_round = 0;
+};
+
 struct OneKeyClient final : live::KeyClient {
-  OneKeyClient(std::atomic<std::int64_t>& store, std::size_t node) : stored(store), is_down(node == 0) {}
-  Result<std::int64_t> put(const std::string& key, std::int64_t value) override {
-    if (!is_down) stored = value;
-    return get(key);
+  OneKeyClient(Store& its_store, std::size_t node) : store(its_store), is_down(node == 0) {}
+  Result<std::int64_t> put(const std::string&, std::int64_t value) override {
+    if (is_down) return Error::environment("refused");
+    store.value = value;
+    return value;
   }
   Result<std::int64_t> get(const std::string&) override {
     if (is_down) return Error::environment("refused");
-    return stored.load();
+    if (++reads == 2) ++store.clients_in_second_round;
+    return store.value.load();
   }
   Result<void> remove(const std::string& key) override {
     return put(key, 0) ? Result<void>() : Error::environment("refused");
@@ -26,11 +33,12 @@ struct OneKeyClient final : live::KeyClient {
     return Error::environment("no ranges");
   }
 
-  std::atomic<std::int64_t>& stored;
+  Store& store;
   bool is_down;
+  int reads = 0;
 };
 
-StrikeLock::Options lock_in(std::atomic<std::int64_t>& store, Duration expiry) {
+StrikeLock::Options lock_in(Store& store, Duration expiry) {
   return {.key = "lock",
           .open = [&store](std::size_t node) { return std::make_unique<OneKeyClient>(store, node); },
           .nodes = 2,
@@ -45,27 +53,31 @@ bool was_taken(const StrikeLock& lock) {
 }
 
 TEST(StrikeLock, OneOfManyRunsThatStartTogetherGetsItAndRemovesIt) {
-  std::atomic<std::int64_t> store = 0;
+  constexpr int runs = 6;
+  Store store;
+  StrikeLock::Options options = lock_in(store, std::chrono::seconds(30));
+  // No time passes until every run has ended its first round, so a thread that stalls makes no late write.
+  options.now = [&] { return Instant(store.clients_in_second_round < runs ? Duration() : options.claim); };
   std::list<StrikeLock> locks;
-  for (int run = 0; run < 6; ++run) locks.emplace_back(lock_in(store, std::chrono::seconds(30)));
+  for (int run = 0; run < runs; ++run) locks.emplace_back(options);
   EXPECT_EQ(std::ranges::count_if(locks, was_taken), 1);
   locks.clear();
-  EXPECT_EQ(store, 0);
+  EXPECT_EQ(store.value, 0);
 }
 
 TEST(StrikeLock, TheKeyOfADeadRunIsTakenOnlyAfterItsExpiry) {
   constexpr Duration expiry = std::chrono::seconds(2);
-  std::atomic<std::int64_t> store = 7;
+  Store store{.value = 7};
   const auto began = std::chrono::steady_clock::now();
   EXPECT_TRUE(was_taken(StrikeLock(lock_in(store, expiry))));
   EXPECT_GE(std::chrono::steady_clock::now() - began, expiry);
 }
 
 TEST(StrikeLock, AHolderThatFindsAnothersValueHasLostIt) {
-  std::atomic<std::int64_t> store = 0;
+  Store store;
   const StrikeLock lock(lock_in(store, std::chrono::seconds(30)));
   ASSERT_TRUE(was_taken(lock));
-  for (; !lock.is_lost(); std::this_thread::sleep_for(std::chrono::milliseconds(1))) store = 7;
+  for (; !lock.is_lost(); std::this_thread::sleep_for(std::chrono::milliseconds(1))) store.value = 7;
   EXPECT_FALSE(lock.is_held());
 }
 

@@ -15,14 +15,13 @@ namespace {
 // The ids of leases are shared with the cluster's other users, who may have chosen small numbers.
 constexpr std::int64_t first_lock_lease = 0x464c'0000'0000'0000;
 
-// Unlike the steady clock, this one also counts the time for which a laptop has slept.
+}  // namespace
+
 Instant time_since_boot() {
   timespec time{};
   clock_gettime(CLOCK_BOOTTIME, &time);
   return Instant(std::chrono::seconds(time.tv_sec) + Duration(time.tv_nsec));
 }
-
-}  // namespace
 
 StrikeLock::StrikeLock(Options options)
     : options_(std::move(options)),
@@ -45,7 +44,7 @@ std::optional<Result<void>> StrikeLock::outcome(Duration limit) const {
 
 bool StrikeLock::is_held() const {
   const Instant until = held_until_;
-  return time_since_boot() < until;
+  return options_.now() < until;
 }
 
 live::KeyClient& StrikeLock::client() {
@@ -66,9 +65,9 @@ Result<bool> StrikeLock::write(std::int64_t value) {
 }
 
 Result<void> StrikeLock::play_round() {
-  const Instant asked = time_since_boot();
+  const Instant asked = options_.now();
   const auto seen = client().get(options_.key);
-  const Instant answered = time_since_boot();
+  const Instant answered = options_.now();
   const auto value = protocol_.after_read({asked, answered}, seen ? std::optional(seen.value()) : std::nullopt);
   held_until_ = protocol_.held_until();
   is_lost_ = protocol_.was_taken() && protocol_.has_met_other();
@@ -77,7 +76,7 @@ Result<void> StrikeLock::play_round() {
     turn_to_next_node();
     return seen ? written.error() : seen.error();
   }
-  if (written.value()) protocol_.after_write({answered, time_since_boot()});
+  if (written.value()) protocol_.after_write({answered, options_.now()});
   held_until_ = protocol_.held_until();
   return {};
 }

@@ -16,6 +16,9 @@
 
 namespace faultline::runner {
 
+// Unlike the steady clock, this one also counts the time for which a laptop has slept.
+Instant time_since_boot();
+
 class StrikeLock {
  public:
   struct Options {
@@ -26,6 +29,7 @@ class StrikeLock {
     Duration renewal = std::chrono::milliseconds(500);
     Duration claim = std::chrono::seconds(2);  // all runs have to agree on this time and the next
     Duration expiry = std::chrono::seconds(15);
+    std::function<Instant()> now = time_since_boot;  // measures `claim` and `expiry`
   };
 
   // Begins to take the lock. The destructor releases it.
