@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "drawing/draw.hpp"
+#include "history/base/long_durations.hpp"
 #include "strict.hpp"
 
 namespace faultline {
@@ -198,6 +199,14 @@ std::string clog_text(const Fault& fault) {
   return fmt::format("packets of {} are held back, and delivered late", whom(fault));
 }
 
+// "-24 h" for the "-86400s" of a schedule.
+std::string jump_text(const Value& by) {
+  const std::string text = text_of(by);
+  const bool is_back = text.starts_with('-');
+  const auto far = parse_duration(text.substr(is_back ? 1 : 0));
+  return far ? (is_back ? "-" : "") + long_duration_text(far.value()) : text;
+}
+
 std::string clock_text(const Fault& fault) {
   const Value& p = fault.parameters;
   const std::string which = p.get("clock") == Value("wall")   ? "wall clock"
@@ -205,14 +214,14 @@ std::string clock_text(const Fault& fault) {
                                                               : "clock";
   const Value& change = p.get("change");
   if (change == Value("jump")) {
-    return fmt::format("the {} of {} jumps by {}{}", which, whom(fault), text_of(p.get("by")),
+    return fmt::format("the {} of {} jumps by {}{}", which, whom(fault), jump_text(p.get("by")),
                        p.get("stays") == Value(true) ? " and stays there" : "");
   }
   if (change == Value("rate")) {
     return fmt::format("the {} of {} runs at {} of its rate", which, whom(fault), text_of(p.get("rate")));
   }
   if (change == Value("freeze")) return fmt::format("the {} of {} stands still", which, whom(fault));
-  return fmt::format("the {} of {} jumps by {} and back every {}", which, whom(fault), text_of(p.get("by")),
+  return fmt::format("the {} of {} jumps by {} and back every {}", which, whom(fault), jump_text(p.get("by")),
                      text_of(p.get("period")));
 }
 

@@ -10,6 +10,7 @@
 
 #include <faultline/time.hpp>
 
+#include "history/base/long_durations.hpp"
 #include "history/faults/leaders.hpp"
 #include "words.hpp"
 
@@ -67,8 +68,8 @@ std::string clock_change(const FaultRecord& fault) {
   const bool is_back = by.as_text().starts_with('-');
   const auto far = parse_duration(by.as_text().substr(is_back ? 1 : 0));
   if (!far) return {};
-  if (fault.parameter("change") == Value("strobe")) return "±" + to_text(far.value());
-  return (is_back ? "-" : "+") + to_text(far.value());
+  if (fault.parameter("change") == Value("strobe")) return "±" + long_duration_text(far.value());
+  return (is_back ? "-" : "+") + long_duration_text(far.value());
 }
 
 std::string fault_amount(const FaultRecord& fault) {
