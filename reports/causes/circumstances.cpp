@@ -37,6 +37,13 @@ struct MissedWrite {
   Roles::ForgottenTerm forgotten;
 };
 
+// "; n2 was elected in its place". It is empty if the node succeeded itself.
+std::string successor_clause(const Roles& roles, const MissedWrite& miss) {
+  const Roles::Election election = roles.last_election(miss.known + status_delay);
+  const std::string successor = roles.leader(election.highest_term, election.time);
+  return successor.empty() || successor == miss.node ? "" : "; " + successor + " was elected in its place";
+}
+
 }  // namespace
 
 std::string_view circumstance_name(Circumstance circumstance) {
@@ -113,7 +120,7 @@ std::string circumstance_sentence(const History& history, const Roles& roles, co
       if (wrong.last_shown == none || !losses.majority_lost_power(wrong)) return {};
       return "A majority lost power, and forgot a write that had been read.";
     case Circumstance::deposed_leader:
-      if (miss.before.leads) return node + " answered as a deposed leader.";
+      if (miss.before.leads) return node + " answered as a deposed leader" + successor_clause(roles, miss) + ".";
       return fmt::format("{} answered as a follower of the deposed leader {}.", node,
                          roles.leader(miss.before.term, miss.asked));
     case Circumstance::upgraded: return "The write was stored before a change of version.";

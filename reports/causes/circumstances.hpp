@@ -26,7 +26,7 @@ std::string_view circumstance_name(Circumstance circumstance);
 std::vector<Circumstance> circumstances_of(const History& history, const Roles& roles, const Losses& losses,
                                            const WrongRead& wrong);
 
-// "n1 answered as a deposed leader." It is empty if the roles add nothing. REQUIRES: the circumstance holds.
+// "n1 answered as a follower." It is empty if the roles add nothing. REQUIRES: the circumstance holds.
 std::string circumstance_sentence(const History& history, const Roles& roles, const Losses& losses,
                                   const WrongRead& wrong, Circumstance circumstance);
 

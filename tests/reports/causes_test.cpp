@@ -147,6 +147,7 @@ TEST(ClockSkews, AreNamedInTheSentenceAndTheAdviceButNotInTheCause) {
   EXPECT_TRUE(cluster.sentence().ends_with(". At the time, the wall clock of n1 was 1 h behind."))
       << cluster.sentence();
   EXPECT_EQ(cluster.causes(), with_deposed_read().causes());
+  EXPECT_TRUE(has_words(render_markdown(cluster.report()), "clock -1 h on n1"));
   for (const std::string& text : {render_terminal(cluster.report(), {}), render_markdown(cluster.report())})
     EXPECT_TRUE(has_words(text, "takes its time from the wall clock")) << text;
 }
@@ -304,7 +305,8 @@ TEST(AnomalyCause, TheEarliestWrongAnswerIsShownAndALaterPowerLossIsNotBlamed) {
   EXPECT_EQ(finding.time, first);
   EXPECT_EQ(finding.nodes, Causes{"n1"});
   EXPECT_EQ(leading_anomaly(input)->core, (std::vector<OperationIndex>{0, 1, 2}));
-  EXPECT_TRUE(finding.sentence.starts_with("n1 answered as a deposed leader.")) << finding.sentence;
+  EXPECT_TRUE(finding.sentence.starts_with("n1 answered as a deposed leader; n2 was elected in its place."))
+      << finding.sentence;
   EXPECT_FALSE(has_words(render_markdown(input), "lost"));
 }
 
