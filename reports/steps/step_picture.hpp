@@ -42,7 +42,7 @@ struct StepPicture {
   std::vector<std::string> earlier = {};  // the last steps before those that are drawn
   std::size_t first_number = 1;           // of the first step that is drawn
   std::vector<PictureStep> steps = {};
-  std::string caption = {};  // what was left out
+  std::string caption = {};  // what was left out, and other remarks
 
   friend bool operator==(const StepPicture&, const StepPicture&) = default;
 };
