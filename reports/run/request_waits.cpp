@@ -1,6 +1,7 @@
 #include "request_waits.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -115,6 +116,7 @@ class WaitFinder {
     asked_ = history_.time(event);
     if (since_ == no_time) since_ = asked_;
     ++sent_;
+    is_answerer_asked_ |= went_to_answerer(request);
   }
 
   void see_answer(EventIndex event, OperationIndex request) {
@@ -127,6 +129,8 @@ class WaitFinder {
     ++answers_;
     newest_answered_ = std::max(newest_answered_, request);
     if (last_request() > newest_answered_) since_ = asked_ = now;
+    last_answer_ = event;
+    is_answerer_asked_ = since_ != no_time && went_to_answerer(last_request());
   }
 
   void see_failure(EventIndex event) {
@@ -201,10 +205,29 @@ class WaitFinder {
     return false;
   }
 
+  [[nodiscard]] bool went_to_answerer(OperationIndex request) const {
+    return last_answer_ == none || history_.operation_extra(request, "node") ==
+                                       history_.operation_extra(history_.operation_of(last_answer_), "node");
+  }
+
+  // Final reads may insist on one node. If that is down, they say nothing of the node that has just answered.
+  [[nodiscard]] bool waits_for_final_read_of_other_node() {
+    if (is_answerer_asked_ || last_answer_ == none) return false;
+    if (!workload_end_) {
+      workload_end_ = none;
+      for (auto event = static_cast<EventIndex>(history_.size()); event-- > 0 && *workload_end_ == none;) {
+        if (ends_workload(event)) workload_end_ = event;
+      }
+    }
+    return *workload_end_ != none && history_.invoked(history_.operation_of(last_answer_)) > *workload_end_;
+  }
+
   void end_wait(Instant end, bool is_cut_short) {
     const RequestWait wait{since_, between(since_, end), is_cut_short};
-    if (wait.lasted >= shortest_outage) found_.unusual.push_back(wait);
-    if (wait.lasted > found_.longest.lasted) found_.longest = wait;
+    if (!waits_for_final_read_of_other_node()) {
+      if (wait.lasted >= shortest_outage) found_.unusual.push_back(wait);
+      if (wait.lasted > found_.longest.lasted) found_.longest = wait;
+    }
     since_ = no_time;
     has_failed_ = false;
   }
@@ -216,6 +239,8 @@ class WaitFinder {
   std::size_t sent_ = 0;  // of `requests_`
   OperationIndex newest_answered_ = 0;
   Instant answered_ = no_time;
+  EventIndex last_answer_ = none;
+  std::optional<EventIndex> workload_end_;  // the last healing, once it has been looked for
   std::int64_t answers_ = 0;
   Duration served_{};  // the time in which answers came at their usual pace
 
@@ -223,6 +248,7 @@ class WaitFinder {
   Instant since_ = no_time;
   Instant asked_ = no_time;  // the last sign that the clients were still asking
   bool has_failed_ = false;
+  bool is_answerer_asked_ = false;  // a request has gone to the node that gave the last answer
 
   RequestWaits found_;
 };

@@ -106,6 +106,16 @@ TEST_F(Account, ThePauseAfterTheLastHealingIsNotPartOfAnOutage) {
   EXPECT_EQ(sentences(), Sentences{"No write succeeded for at least 1.99 s."});
 }
 
+TEST_F(Account, FinalReadsOfADeadNodeAreNoOutageUnlessTheNodeThatAnsweredFailsToo) {
+  serve(0, 1000);
+  step("heal-all", 1000, 1010);
+  for (int ms = 1100; ms < 1400; ms += 10) request(0, ms, ms + 2, EventType::ok, "read");
+  for (int ms = 1400; ms < 5000; ms += 10) request(1, ms, ms + 2, EventType::fail, "read");
+  EXPECT_EQ(sentences(), Sentences());
+  request(0, 2005, 2007, EventType::fail, "read");
+  EXPECT_EQ(sentences(), Sentences{"No read succeeded for at least 3.59 s."});
+}
+
 TEST_F(Account, AnOutageContinuesWhenRequestsStillFailAfterTheLastHealing) {
   serve(0, 1000);
   refuse(1000, 3000);

@@ -43,10 +43,11 @@ class OldData(AsAUser):
         self.assertEqual(page.count('· lacks 0 of'), 2)
 
     def test_slow_a_node_may_refuse_its_damaged_files(self):
-        self.expect(CORRUPT + ' --set manner=refuses', 0, 'excused.*corrupted')
+        self.expect(CORRUPT + ' --set manner=refuses', 0, 'not a finding: .*corrupted')
+        self.assertNotIn('read succeeded', self.said, 'the other nodes served all the time')
 
     def test_slow_a_node_may_stop_when_it_reads_its_damaged_files(self):
-        self.expect(CORRUPT + ' --set manner=stops', 0, 'excused.*corrupted')
+        self.expect(CORRUPT + ' --set manner=stops', 0, 'not a finding: .*corrupted')
 
     def test_slow_a_hunt_without_leaders_speaks_of_none_and_corrupts_nothing_unasked(self):
         self.sh('faultline hunt --system sets.toml --episodes 6 --nemesis pause,partition --out hunt --verbose', None)
