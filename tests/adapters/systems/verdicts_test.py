@@ -161,7 +161,11 @@ class Verdicts(AsAUser):
 
     def test_slow_a_hunt_avoids_in_every_stage_what_the_description_avoids(self):
         self.edit('system.toml', '[node]', 'hunt.avoid = ["kill", "power", "slow-sync", "membership", "wipe"]\n[node]')
-        self.sh(f'{HUNT} --budget 15s; ! grep -w kill hunt/results.jsonl')
+        self.sh(f'{HUNT} --budget 15s', None)
+        self.assertIn(self.code, (0, 2), self.said)  # In so few runs, too many faults may happen to have no effect.
+        results = self.read('hunt/results.jsonl')
+        self.assertRegex(results, r'"kind":"(partition|pause|packet|clog)"')
+        self.assertNotRegex(results, r'\bkill\b')
 
     def test_slow_a_hunt_is_not_clean_without_each_named_fault(self):
         self.expect(f'{HUNT} --nemesis pause,rolling --budget 2s --parallel 1', 2, 'not tested: (pause, )?rolling')
