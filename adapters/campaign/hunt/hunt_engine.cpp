@@ -15,7 +15,6 @@ namespace {
 
 namespace fs = std::filesystem;
 using std::chrono::minutes;
-using std::chrono::seconds;
 
 constexpr std::size_t examples_of_a_finding = 3, most_undecided_kept = 10, most_broken_in_a_row = 5;
 
@@ -56,7 +55,8 @@ Duration HuntEngine::usual_run() const {
 
 // A heavy system is idle between its restarts, and then needs all that it can get.
 double HuntEngine::most_jobs_per_core() const {
-  if (planner_.overhead(matrix_.budget.total - spent()) <= seconds(10)) return std::numeric_limits<double>::infinity();
+  if (planner_.overhead(matrix_.budget.total - spent()) <= std::chrono::seconds(10))
+    return std::numeric_limits<double>::infinity();
   return run_cpu_seconds_ > 0 ? run_seconds_ / run_cpu_seconds_ : 1;
 }
 
@@ -164,7 +164,7 @@ void HuntEngine::save() {
 // The pages are written when there is news, and every minute.
 void HuntEngine::show_progress() {
   const auto clock = [](Duration time) {
-    return fmt::format("{}:{:02}", time / minutes(1), time % minutes(1) / seconds(1));
+    return fmt::format("{}:{:02}", time / minutes(1), time % minutes(1) / std::chrono::seconds(1));
   };
   std::string activity = activity_.text();
   if (activity.empty() && !shrinking_.empty()) activity = "a finding again, with fewer faults";

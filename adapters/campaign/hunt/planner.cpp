@@ -16,7 +16,6 @@ namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::minutes;
-using std::chrono::seconds;
 
 std::string in_milliseconds(Duration time) { return fmt::format("{}ms", time / milliseconds(1)); }
 
@@ -128,7 +127,7 @@ Options HuntPlanner::usual_options() const {
   const auto measured = std::ranges::find_if(offer_.workloads, [](const std::string& name) { return name != "mvcc"; });
   Options options = sampled_options(matrix_, measured == offer_.workloads.end() ? offer_.workloads.front() : *measured);
   options.insert({{"nodes", std::to_string(offer_.usual_nodes)}, {"silence", "0s"}});
-  options.emplace("time-limit", in_milliseconds(offer_.longest_failover + seconds(2)));
+  options.emplace("time-limit", in_milliseconds(offer_.longest_failover + std::chrono::seconds(2)));
   for (const auto& [name, values] : offer_.sampled_values) options.emplace("parameters." + name, values.front());
   return options;
 }
@@ -174,7 +173,7 @@ void HuntPlanner::plan_tests(PlannedRun& run, Duration left) {
   if (roles_ == Roles::untried && run.stage == suite_stage) roles_ = Roles::being_tried;
   const SuiteBatch& batch =
       run.tests.emplace(run.stage == walks_stage ? walks_.next(run.spec.seed) : suite_.next(1, run.spec.seed));
-  run.lasts = std::min(batch.time_limit, std::max<Duration>(left - overhead(left), seconds(1)));
+  run.lasts = std::min(batch.time_limit, std::max<Duration>(left - overhead(left), std::chrono::seconds(1)));
   if (batch.is_recheck) run.lasts = batch.time_limit;
   run.spec.options = batch.options;
   run.spec.options.insert(offer_.suite_options.begin(), offer_.suite_options.end());
@@ -183,7 +182,7 @@ void HuntPlanner::plan_tests(PlannedRun& run, Duration left) {
 
 Duration HuntPlanner::overhead(Duration left) const {
   return overhead_.value_or(
-      std::max<Duration>(first_left_.value_or(left) - left - offer_.longest_failover - seconds(2), {}));
+      std::max<Duration>(first_left_.value_or(left) - left - offer_.longest_failover - std::chrono::seconds(2), {}));
 }
 
 // Timers of minutes, such as a periodic sync, never fire in a short run.
@@ -200,8 +199,8 @@ void HuntPlanner::limit_run(PlannedRun& run, Duration left) {
   Options& options = run.spec.options;
   const bool is_mvcc = options.at("workload") == "mvcc";
   const Duration unit = is_mvcc ? Duration() : election_time();
-  const Duration usual =
-      plays ? std::max<Duration>(60 * unit, seconds(25)) : std::max<Duration>(24 * unit, seconds(15));
+  const Duration usual = plays ? std::max<Duration>(60 * unit, std::chrono::seconds(25))
+                               : std::max<Duration>(24 * unit, std::chrono::seconds(15));
   Duration lasts = std::max(usual, (plays ? 6 : 2) * overhead(left));
   if (plays && !is_mvcc && !options.contains("time-limit") && wants_old_cluster(left)) {
     run.stage = old_cluster_stage;
@@ -209,7 +208,7 @@ void HuntPlanner::limit_run(PlannedRun& run, Duration left) {
     lasts = std::max(lasts, std::min<Duration>(matrix_.budget.total / 2, minutes(20)));
   }
   // A rest that is not worth another start goes to this run.
-  if (left - lasts < 4 * overhead(left)) lasts = std::max<Duration>(left - overhead(left), seconds(1));
+  if (left - lasts < 4 * overhead(left)) lasts = std::max<Duration>(left - overhead(left), std::chrono::seconds(1));
   if (options.emplace("time-limit", in_milliseconds(lasts)).second) run.lasts = lasts;
   if (!plays) return;
   run.episodes = std::min(episodes_of_a_run * static_cast<std::uint64_t>(std::max<Duration::rep>(lasts / usual, 1)),
@@ -223,8 +222,9 @@ bool HuntPlanner::has_next(Duration left) const {
   if (offer_.most_episodes && state_.episodes.episodes + episodes_in_flight_ >= *offer_.most_episodes) return false;
   const bool has_own_limit =
       !first_runs_.empty() || matrix_.targets[matrix_.hunt->target].options.contains("time-limit");
-  return left >
-         (has_own_limit ? Duration() : std::max<Duration>({8 * election_time(), seconds(6), 2 * overhead(left)}));
+  return left > (has_own_limit
+                     ? Duration()
+                     : std::max<Duration>({8 * election_time(), std::chrono::seconds(6), 2 * overhead(left)}));
 }
 
 bool HuntPlanner::has_explored() const {

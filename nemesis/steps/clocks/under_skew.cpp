@@ -6,8 +6,6 @@
 namespace faultline::suite {
 namespace {
 
-using Request = composed::ClientRequest;
-
 // A lease may rely on its clock, so a stale answer is recorded as a failed read, and only reported.
 void probe_lease(Stage& stage, const NodeName& leader) {
   const auto receipt = std::make_shared<composed::Receipt>();
@@ -15,9 +13,9 @@ void probe_lease(Stage& stage, const NodeName& leader) {
   stage.tell(leader + " is sent a read.");
   stage.clients().send({.key = key,
                         .node = leader,
-                        .effort = Request::Effort::if_free,
+                        .effort = composed::ClientRequest::Effort::if_free,
                         .receipt = receipt,
-                        .counts = Request::Counts::value});
+                        .counts = composed::ClientRequest::Counts::value});
   stage.await([receipt] { return receipt->sent > receipt->waiting; }, stage.elections(1),
               [=, &stage](bool) {
                 if (receipt->arrived() > 0) stage.see(Fact::read_arrived);
