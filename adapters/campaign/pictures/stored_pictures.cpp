@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "adapters/platform/read_file.hpp"
-#include "nemesis/fields.hpp"
 #include "reports/campaign/campaign_parts.hpp"
 #include "reports/finding_title.hpp"
 
@@ -38,7 +37,7 @@ reports::StepPicture picture_in(const Value& stored, const CampaignFinding& find
   const Value& leading = stored.get("pictures").as_list().front();
   reports::StepPicture picture = reports::stored_picture(leading.get("picture"));
   // Its last step then contradicts the title above it. A cause may also differ only by masking, or be missing.
-  const std::string cause = stored_fields::as_string(leading.get("cause"));
+  const std::string_view cause = leading.get("cause").is_string() ? leading.get("cause").as_text() : "";
   if (!finding.cause.empty() && reports::finding_title(finding.anomaly, cause) != reports::finding_title(finding)) {
     picture.caption += picture.caption.empty() ? "" : " ";
     picture.caption += "In the run that is drawn here, the failure had another cause.";
