@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Campaigns that are killed, interrupted, divided and short of disk give the result of one that was left alone.
 
-usage: campaign_test.py FAULTLINE killed|interrupted|told|remembered|shards|full_disk|versions
+usage: campaign_test.py FAULTLINE killed|interrupted|replaced|told|remembered|shards|full_disk|versions
 """
 import json
 import os
@@ -113,6 +113,17 @@ def interrupted(bench):
     assert not bench.children('stopped')
     resumed, said = bench.run('campaign', bench.campaign, '--out', 'stopped')
     assert (resumed, bench.result('stopped')) == (code, whole), said
+
+
+def replaced(bench):
+    """A campaign goes on with the program that it began with, although an upgrade has replaced the file."""
+    code, whole, _ = bench.whole()
+    bench.binary = shutil.copy(bench.binary, bench.folder)
+    process = bench.start('campaign', bench.campaign, '--out', 'replaced')
+    os.unlink(bench.binary)
+    shutil.copy('/bin/false', bench.binary)
+    said = process.communicate(timeout=LIMIT)[0].decode()
+    assert (process.returncode, bench.result('replaced')) == (code, whole), said
 
 
 def told(bench):
@@ -283,7 +294,8 @@ def versions(bench):
 
 def main():
     bench = Bench(sys.argv[1])
-    {'killed': killed, 'interrupted': interrupted, 'told': told, 'remembered': remembered, 'shards': shards, 'full_disk': full_disk, 'versions': versions}[sys.argv[2]](bench)
+    {'killed': killed, 'interrupted': interrupted, 'replaced': replaced, 'told': told, 'remembered': remembered,
+     'shards': shards, 'full_disk': full_disk, 'versions': versions}[sys.argv[2]](bench)
     shutil.rmtree(bench.folder)
     print('ok')
 
