@@ -5,6 +5,7 @@
 #include <faultline/result.hpp>
 #include <faultline/value.hpp>
 
+#include <chrono>
 #include <filesystem>
 #include <memory>
 
@@ -49,6 +50,7 @@ struct FormatOptions {
   std::vector<std::string> program = {};           // the command of a decoder program, which then reads everything
   std::filesystem::path directory = {};            // in which that program runs
   std::filesystem::path program_log = {};          // for its stderr; empty: that is discarded
+  std::chrono::seconds answer_limit{1};            // during its answer, all traffic between the nodes waits
 };
 
 // What the connections of one cluster share. It must outlive its decoders.

@@ -19,8 +19,8 @@
 namespace faultline::wire::formats {
 namespace {
 
-// The first answer may have to wait for a compiler. During any later one, all traffic between the nodes waits.
-constexpr std::chrono::seconds program_start_limit{60}, program_answer_limit{1};
+// The first answer may have to wait for a compiler.
+constexpr std::chrono::seconds program_start_limit{60};
 constexpr int cannot_execute = 127;
 
 // Its stdin and stdout are one socket, because writing to a socket need not raise SIGPIPE.
@@ -138,7 +138,8 @@ std::string closing_request(std::uint64_t connection) {
 
 class ProgramFormats final : public Formats {
  public:
-  explicit ProgramFormats(const FormatOptions& options) : process_(std::make_unique<DecoderProcess>(options)) {
+  explicit ProgramFormats(const FormatOptions& options)
+      : answer_limit_(options.answer_limit), process_(std::make_unique<DecoderProcess>(options)) {
     decoded_answer(process_->exchange(closing_request(0), program_start_limit));
   }
 
@@ -181,7 +182,7 @@ class ProgramFormats final : public Formats {
     try {
       if (!process_) return {.problem = problem_};
       const Stopwatch since;
-      const std::string answer = process_->exchange(request, program_answer_limit);
+      const std::string answer = process_->exchange(request, answer_limit_);
       slow_answers_ = since.elapsed() > std::chrono::milliseconds(100) ? slow_answers_ + 1 : 0;
       if (slow_answers_ == 10) unreadable("ten answers in a row took over 100 ms, which holds up the nodes");
       return decoded_answer(answer);
@@ -201,6 +202,7 @@ class ProgramFormats final : public Formats {
     process_.reset();
   }
 
+  std::chrono::seconds answer_limit_;
   std::unique_ptr<DecoderProcess> process_;  // null after a failure
   std::string problem_;
   std::uint64_t connections_ = 0;

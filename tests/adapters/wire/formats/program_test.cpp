@@ -5,16 +5,20 @@
 namespace faultline::wire::captures {
 namespace {
 
+constexpr std::chrono::seconds enough_on_any_machine{100};
+
 // A shell that has answered the first request, and read the second.
-std::unique_ptr<Formats> shell_decoder(const std::string& script) {
-  return Formats::open({.program = {"sh", "-c", R"(read -r line; echo '{"messages":[]}'; read -r line; )" + script}})
+std::unique_ptr<Formats> shell_decoder(const std::string& script, std::chrono::seconds limit = enough_on_any_machine) {
+  return Formats::open({.program = {"sh", "-c", R"(read -r line; echo '{"messages":[]}'; read -r line; )" + script},
+                        .answer_limit = limit})
       .value();
 }
 
 TEST(DecoderProgram, TheStarterKeepsConnectionsApart) {
-  const auto formats =
-      Formats::open({.program = {"python3", "decoder.py"}, .directory = source_path("adapters/systems/starters")})
-          .value();
+  const auto formats = Formats::open({.program = {"python3", "decoder.py"},
+                                      .directory = source_path("adapters/systems/starters"),
+                                      .answer_limit = enough_on_any_machine})
+                           .value();
   const auto first = formats->new_connection();
   EXPECT_EQ(transcript(*first, {{true, "Vote te"}}), "");
   EXPECT_TRUE(has(transcript(*formats->new_connection(), {{true, "\xff\n"}}), "problem: decoder.py cannot read"));
@@ -30,14 +34,19 @@ TEST(DecoderProgram, AReplyHasTheNameOfItsRequest) {
 }
 
 TEST(DecoderProgram, AFailureIsTheProblemOfEveryLaterRead) {
-  for (const auto& [script, reason] : {std::pair("sleep 60", "did not answer within 1 s"),
-                                       {"exit 3", "exited with status 3"},
+  for (const auto& [script, reason] : {std::pair("exit 3", "exited with status 3"),
                                        {"echo hello", "not valid JSON"},
                                        {R"(echo '{"messages":[{"role":"reply"}]}')", "has no `call`"},
                                        {R"(echo '{"messages":[{"term":1}]}')", "the key `term`"}}) {
     const auto formats = shell_decoder(script);
     for (int i = 0; i < 1000; ++i) ASSERT_TRUE(has(formats->new_connection()->read(true, "a").problem, reason));
   }
+}
+
+TEST(DecoderProgram, OneThatStaysSilentForASecondIsNotAskedAgain) {
+  const auto formats = shell_decoder("sleep 600", FormatOptions().answer_limit);
+  for (int i = 0; i < 1000; ++i)
+    ASSERT_TRUE(has(formats->new_connection()->read(true, "a").problem, "did not answer within 1 s"));
 }
 
 TEST(DecoderProgram, OneThatDoesNotStartIsBadInput) {
