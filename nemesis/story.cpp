@@ -202,9 +202,8 @@ std::string clog_text(const Fault& fault) {
 // "-24 h" for the "-86400s" of a schedule.
 std::string jump_text(const Value& by) {
   const std::string text = text_of(by);
-  const bool is_back = text.starts_with('-');
-  const auto far = parse_duration(text.substr(is_back ? 1 : 0));
-  return far ? (is_back ? "-" : "") + long_duration_text(far.value()) : text;
+  const auto step = parse_clock_step(text);
+  return step ? (*step < Duration() ? "-" : "") + long_duration_text(std::chrono::abs(*step)) : text;
 }
 
 std::string clock_text(const Fault& fault) {

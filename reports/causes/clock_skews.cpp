@@ -52,19 +52,11 @@ bool has_ignored_clock(const FaultStep& step, const std::string& node) {
 
 std::string word_in(const Value& value) { return value.is_string() ? std::string(value.as_text()) : std::string(); }
 
-Duration signed_duration(const Value& value) {
-  const std::string text = word_in(value);
-  const bool is_negative = text.starts_with('-');
-  const auto amount = parse_duration(text.substr(is_negative ? 1 : 0));
-  if (!amount) return {};
-  return is_negative ? -amount.value() : amount.value();
-}
-
 InjectedSkew skew_of_fault(const FaultRecord& fault) {
   InjectedSkew skew{.began = fault.start.invoked_at,
                     .clock = word_in(fault.parameter("clock")),
                     .change = word_in(fault.parameter("change")),
-                    .by = signed_duration(fault.parameter("by"))};
+                    .by = parse_clock_step(word_in(fault.parameter("by"))).value_or(Duration())};
   if (fault.stop.is_complete() && fault.parameter("stays") != Value(true)) skew.ended = fault.stop.completed_at;
   const Value& rate = fault.parameter("rate");
   if (rate.is_real()) skew.rate = rate.as_real();

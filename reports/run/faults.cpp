@@ -65,11 +65,11 @@ std::string packet_effects(const Value& parameters) {
 std::string clock_change(const FaultRecord& fault) {
   const Value &by = fault.parameter("by"), &rate = fault.parameter("rate");
   if (!by.is_string()) return rate.is_null() ? "" : "×" + show(rate, 8);
-  const bool is_back = by.as_text().starts_with('-');
-  const auto far = parse_duration(by.as_text().substr(is_back ? 1 : 0));
-  if (!far) return {};
-  if (fault.parameter("change") == Value("strobe")) return "±" + long_duration_text(far.value());
-  return (is_back ? "-" : "+") + long_duration_text(far.value());
+  const auto step = parse_clock_step(by.as_text());
+  if (!step) return {};
+  const std::string size = long_duration_text(std::chrono::abs(*step));
+  if (fault.parameter("change") == Value("strobe")) return "±" + size;
+  return (*step < Duration() ? "-" : "+") + size;
 }
 
 std::string fault_amount(const FaultRecord& fault) {
