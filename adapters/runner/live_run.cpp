@@ -363,8 +363,10 @@ class LiveRun {
   void show_progress(Instant now) {
     next_progress_ = now + std::chrono::milliseconds(10);
     if (operator_ && operator_->shares_terminal()) return;
-    console_.progress(fmt::format("{} / {}  {} operations{}", to_text(now.time_since_epoch()),
-                                  to_text(config_.time_limit), completed_, faults_text_));
+    // A run continues past its time limit until its command or its actions have ended.
+    const Duration elapsed = now.time_since_epoch();
+    const std::string limit = elapsed <= config_.time_limit ? " / " + to_text(config_.time_limit) : "";
+    console_.progress(fmt::format("{}{}  {} operations{}", to_text(elapsed), limit, completed_, faults_text_));
   }
 
   void follow_fault(const Event& note) {
