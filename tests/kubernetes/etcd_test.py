@@ -34,7 +34,8 @@ class StatefulSet(AsAUser):
     def test_a_healthy_one_passes_each_action_and_a_partition_shows_stale_reads(self):
         self.deploy()
         self.expect(f'{RUN},statefulset=other --recovers-within 5s', 2, 'Nothing was struck.*"other-0" not found')
-        self.expect(f'{RUN} --recovers-within 3m --max-outage 1m', 0, r'an effect.* delete-leader on etcd-\d: a new term')
+        self.expect(f'{RUN} --recovers-within 3m --max-outage 1m', 0, r'effect: .*delete-leader on etcd-\d: a new term')
+        self.assertNotRegex(self.said, r'\d\d(\.\d)? s / 1 s', 'the actions outlast the time limit')
         self.assertRegex(self.said, 'rolling-restart on the cluster: a new term')
         self.expect(f'{RUN} --recovers-within 3m --actions partition --reads serializable', 1, 'Not linearizable')
 
@@ -68,7 +69,8 @@ class StatefulSet(AsAUser):
     def test_the_actions_and_the_cron_job_of_version_0_3_pass(self) -> None:
         released = ROOT / 'tests/adapters/cli/deployments/released'
         self.deploy()
-        self.expect(f'{RUN.replace("file kubectl", f"file {released}/kubectl.toml")} --recovers-within 3m', 0, 'The actions succeed 4 of 4')
+        self.expect(f'{RUN.replace("file kubectl", f"file {released}/kubectl.toml")} --recovers-within 3m --verbose', 0,
+                    'The actions succeed 4 of 4')
         self.run_cron_job(released / 'cronjob.yaml')
 
     def test_the_cron_job_passes_with_its_own_rights(self):
@@ -81,7 +83,7 @@ class StatefulSet(AsAUser):
         self.edit('cronjob.yaml', '--time-limit 5m', '--time-limit 1s')
         self.sh('kubectl apply -f cronjob.yaml; kubectl create job tonight --from cronjob/faultline')
         self.sh("kubectl wait job/tonight --for 'jsonpath={.status.conditions[0].type}' --timeout 5m")
-        self.expect('kubectl logs job/tonight', 0, r'Linearizable .*delete-leader on etcd-\d: a new term')
+        self.expect('kubectl logs job/tonight', 0, r'✓ The cluster survived the actions .*No wrong answer .*delete-leader on etcd-\d: a new term')
         self.sh('kubectl wait job/tonight --for condition=Complete')
         for right in ('delete pod/other', 'get secrets', 'patch statefulset/etcd'):
             self.sh(f'kubectl auth can-i {right} --as system:serviceaccount:default:faultline', 1)
