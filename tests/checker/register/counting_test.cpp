@@ -48,7 +48,8 @@ History arbitrary_history(Rng& rng, std::int64_t operations) {
         continue;
       }
       const bool is_cas = rng.chance(0.6);
-      const Value argument = is_cas ? from_to(rng.between(0, 2), rng.between(0, 2)) : Value(rng.between(0, 2));
+      const std::int64_t first = rng.between(0, 2);  // compilers evaluate the arguments of a call in different orders
+      const Value argument = is_cas ? from_to(first, rng.between(0, 2)) : Value(first);
       const auto change = history.invoke(process++, is_cas ? "cas" : "write", argument);
       if (rng.chance(0.4)) in_flight.emplace_back(change, false);
       continue;
