@@ -17,7 +17,7 @@ add_executable(faultline-agent ${framer_sources} ${agent_sources} ${live_sources
 target_include_directories(faultline-agent PRIVATE . ${root} ${root}/adapters/live ${root}/adapters/live/clock ${root}/adapters/live/disk ${root}/history
                            ${root}/history/base ${root}/nemesis)
 target_link_libraries(faultline-agent PRIVATE faultline_flags fmt::fmt-header-only nlohmann_json::nlohmann_json Threads::Threads)
-# The linker warns of getpwuid_r(). Its --no-warnings would also let undefined symbols pass.
+target_compile_definitions(faultline-agent PRIVATE FL_IS_AGENT)
 target_link_options(faultline-agent PRIVATE -static -s -fno-sanitize=all -fuse-ld=bfd)
 target_compile_options(faultline-agent PRIVATE $<$<AND:${FAULTLINE_CHOOSES_LEVELS},$<NOT:$<CONFIG:Quick>>>:-O1> -g0)
 if(FAULTLINE_SANITIZE AND NOT FAULTLINE_SANITIZE STREQUAL "core")

@@ -84,12 +84,14 @@ Result<fs::path> leftovers_directory() {
     return fs::path(state) / "faultline";
   if (const char* home = std::getenv("HOME"); home != nullptr && *home == '/')
     return fs::path(home) / ".local/state/faultline";
+#ifndef FL_IS_AGENT  // which sets FAULTLINE_STATE, and is linked statically, so it cannot look up users
   passwd entry{};
   passwd* found = nullptr;
   std::array<char, 4096> buffer{};
   if (::getpwuid_r(::getuid(), &entry, buffer.data(), buffer.size(), &found) == 0 && found != nullptr) {
     return fs::path(found->pw_dir) / ".local/state/faultline";
   }
+#endif
   return Error::environment("there is no home directory for the cleanup journal",
                             "set FAULTLINE_STATE to a directory that you own");
 }
