@@ -98,9 +98,8 @@ ChildCommand own_command(std::vector<std::string> words) {
   words.insert(words.end(), {"--json", "--quiet"});
   // A build or an upgrade may replace the program's file during a campaign. Its path is preferred because it gives the
   // children their name in `ps`.
-  std::error_code ignored;
   const std::string path = own_program();
-  return {.program = std::filesystem::exists(path, ignored) ? path : "/proc/self/exe", .words = std::move(words)};
+  return {.program = path.ends_with(" (deleted)") ? "/proc/self/exe" : path, .words = std::move(words)};
 }
 
 }  // namespace faultline::campaign
