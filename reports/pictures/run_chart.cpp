@@ -61,7 +61,7 @@ RunChart::Span span_of_fault(const FaultBand& band, const ChartAxis& axis) {
   RunChart::Span span{axis.at(band.from), axis.at(band.to), stops_node ? SpanLook::fault : SpanLook::side_fault};
   if (!band.amount.empty()) span.labels.push_back(word + ", " + band.amount);
   span.labels.push_back(word);
-  if (band.kind == FaultKind::kill) span.labels.emplace_back("kill");
+  if (band.kind == FaultKind::kill) span.labels.emplace_back(band.cuts_power ? "power" : "kill");
   span.tooltip = band.in_words();
   return span;
 }

@@ -112,6 +112,7 @@ FaultBand band_of(const FaultRecord& fault) {
   }
   band.cut = cut_of(fault);
   band.was_unread = fault.stop.done.get("unread").is_list() && fault.count("clock_reads") == 0;
+  band.holds_syncs = fault.kind == FaultKind::kill && !fault.parameter("hold").is_null();
   band.has_undone_entries = fault.count("undone_entries") > 0;
   band.undone_at = fault.stop.is_complete() ? fault.stop.completed : fault.stop.invoked;
   // Only the end of a crash point tells that it was reached.
@@ -229,7 +230,8 @@ std::string fault_phase(const History& history, const std::vector<FaultBand>& ba
     if (on) {
       best = (distance ? to_text(*distance) + " into " : "during ") + band.label();
     } else if (band.kind == FaultKind::mark || (band.cuts_power && !band.is_idle)) {
-      best = (since(band.from) ? to_text(*since(band.from)) + " after " : "after ") + band.start_in_words();
+      const auto since_start = since(band.start());
+      best = (since_start ? to_text(*since_start) + " after " : "after ") + band.start_in_words();
     } else {
       best = (distance ? to_text(*distance) + " after " : "after ") + ending_word(band) +
              (band.target.empty() ? "" : " of " + band.target);

@@ -41,7 +41,8 @@ struct FaultBand {
   bool has_undone_entries = false;  // it undid the creation, renaming or removal of a file
   EventIndex undone_at = none;      // by then its end had taken effect
   Cut cut = Cut::some_links;
-  bool was_unread = false;  // a skew of a clock that no node read until it ended
+  bool was_unread = false;   // a skew of a clock that no node read until it ended
+  bool holds_syncs = false;  // a power loss before which the node ran for a while without completing a sync
 
   [[nodiscard]] std::string name() const {
     return cuts_power && !is_idle ? "power loss" : action.empty() ? kind_name : action;
@@ -51,6 +52,8 @@ struct FaultBand {
   [[nodiscard]] std::string end_in_words() const;  // "n1 was restarted"
   // The same as in_words(), except for a crash point, which fires at an unknown time after `from`.
   [[nodiscard]] std::string start_in_words() const;
+  // The event that start_in_words() describes.
+  [[nodiscard]] EventIndex start() const { return holds_syncs ? applied : from; }
   [[nodiscard]] bool may_lose_data() const {
     return kind == FaultKind::kill || (kind == FaultKind::crash_point && !is_idle) || kind == FaultKind::wipe ||
            kind == FaultKind::truncate;

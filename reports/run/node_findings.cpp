@@ -49,14 +49,14 @@ std::string fault_before(const History& history, const std::vector<reports::Faul
   const std::vector<std::string> nodes = event.outlier.empty() ? event.nodes : std::vector{event.outlier};
   for (const reports::FaultBand& band : bands) {
     if (history.time(band.from) == no_time || history.time(band.from) > event.time) break;
-    if (band.is_idle) continue;
+    if (band.is_idle || history.time(band.start()) > event.time) continue;
     last = &band;
     if (std::ranges::any_of(nodes, [&](const std::string& node) { return band.affected.contains(node); }))
       last_here = &band;
   }
   if (last == nullptr) return {};
   const auto words = [&](const reports::FaultBand& band) {
-    return to_text(event.time - history.time(band.from)) + " after " + band.start_in_words();
+    return to_text(event.time - history.time(band.start())) + " after " + band.start_in_words();
   };
   return last_here == nullptr || last_here == last ? words(*last) : words(*last) + "; " + words(*last_here);
 }

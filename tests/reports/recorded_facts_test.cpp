@@ -58,6 +58,17 @@ TEST_F(RecordedFacts, ACrashPointIsNotDatedAsIfItHadFiredAtItsStartOrEnd) {
   EXPECT_EQ(node_findings(history_).at(1).fault_before, "5 s after n1 was set to crash at a file call");
 }
 
+TEST_F(RecordedFacts, APowerLossIsDatedAtTheEndOfItsHeldSyncs) {
+  const std::string power = R"({"kind":"kill","nodes":["n1"],"parameters":{"disk":"lose_unsynced","hold":"2s"}})";
+  note(1, "start-kill", power, EventType::invoke);
+  note(3, "start-kill", power);
+  fault(4, "stop-kill", power);
+  add(6, to_note({.kind = SystemEvent::Kind::exited, .nodes = {"n1"}}));
+  add(7, Event{.process = 0, .f = "read"}.with("node", "n1"));
+  EXPECT_EQ(node_findings(history_).at(0).fault_before, "3 s after n1 lost power");
+  EXPECT_EQ(fault_phase(history_, fault_bands(history_), 0), "4 s after n1 lost power");
+}
+
 TEST_F(RecordedFacts, TheFaultOfARequestIsNoSkewWhileAnotherFaultHoldsItsNode) {
   const std::string step = R"({"kind":"clock","nodes":["n1"],"parameters":{"change":"jump","by":"3ms"},"done":)";
   const auto phase_of_read = [&](int second) {
