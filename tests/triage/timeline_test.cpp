@@ -179,6 +179,23 @@ TEST(Steps, IncludeTheEarlierPowerLossesOfTheNodeThatDiffers) {
   EXPECT_EQ(steps[2].nodes, Nodes{"n2"});
 }
 
+TEST(Steps, DateTheElectionOfATestBeforeTheWriteThatProvedIt) {
+  const auto step = [](const char* json) {
+    return Event{
+        .type = EventType::info, .process = nemesis_process, .f = "test-step", .value = parse_json(json).value()};
+  };
+  Recording run;
+  run.event(0s, composed::episode_note(parse_episode("test=current-reads,variant=cut-leader").value(), 1s));
+  run.event(1s, step(R"({"change":"leader","nodes":["n1"],"number":1,"text":"n1 leads term 1."})"));
+  run.leader(2s, "n2", 2);
+  run.event(4s,
+            step(R"({"change":"leader","nodes":["n2"],"number":2,"text":"n2 leads term 2, and commits a write."})"));
+  const auto steps = runner::account_of_finding(run.history(), {}, {.sentence = "n2 crashed"}).steps;
+  ASSERT_EQ(steps.size(), 3U);
+  EXPECT_EQ(steps[1].nodes, Nodes{"n2"});
+  EXPECT_EQ(steps[1].time, Instant(2s));
+}
+
 TEST(Steps, NeitherDateAnElectionByItsSampleNorListManyFiles) {
   Recording run;
   run.event(1s, to_note({.kind = SystemEvent::Kind::status, .nodes = {"n1"}, .status = {.role = "leader", .term = 2}}));

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "history/faults/leaders.hpp"
 #include "nemesis/episodes/situations.hpp"
 #include "nemesis/fields.hpp"
 #include "nemesis/suite/catalogue.hpp"
@@ -34,6 +35,18 @@ FindingAccount::Step step_of_test(composed::TestStep step, const std::vector<std
   return told;
 }
 
+// A test records a new leader only when that has committed a write, which would then come before its election.
+std::vector<composed::TestStep> with_times_of_elections(std::vector<composed::TestStep> steps, const History& history) {
+  const auto first_seen = first_sightings(history);
+  for (std::size_t i = 1; i < steps.size(); ++i) {
+    const std::optional<StepChange>& change = steps[i].change;
+    if (!change || change->kind != StepChange::Kind::leader || change->nodes.empty()) continue;
+    if (const auto seen = first_seen.find({change->nodes.front(), change->number}); seen != first_seen.end())
+      steps[i].time = std::min(steps[i].time, std::max(steps[i - 1].time, seen->second));
+  }
+  return steps;
+}
+
 }  // namespace
 
 std::optional<PlayedTest> last_test_before(const History& history, Instant end) {
@@ -47,7 +60,7 @@ std::optional<PlayedTest> last_test_before(const History& history, Instant end) 
   const ComposedEpisode& episode = records.back().episode;
   const std::vector<std::string> nodes = gated_nodes(history, end);
   PlayedTest played;
-  for (const composed::TestStep& step : records.back().test_steps) {
+  for (const composed::TestStep& step : with_times_of_elections(records.back().test_steps, history)) {
     if (step.time <= end) played.steps.push_back(step_of_test(step, nodes));
   }
   if (!episode.walk.empty()) {
