@@ -97,17 +97,23 @@ Reader::Tap Reader::open_connection(const NodeName& from, const NodeName& to, st
   for (Direction* way : {&connection->forth, &connection->back}) way->has_ended = std::make_shared<bool>(false);
   // Nodes may also talk in other protocols, so a problem need not be one of Raft's messages.
   const std::string place = fmt::format("on a connection from {} to port {} of {}, ", from, port, to);
-  return [this, connection, place](bool forth, std::string_view bytes) {
+  return [this, connection, place, port](bool forth, std::string_view bytes) {
     const std::lock_guard reading(mutex_);
     if (bytes.empty()) {
       *(forth ? connection->forth : connection->back).has_ended = true;
       return live::ReadMessages();
     }
     Decoded decoded = connection->decoder->read(forth, bytes);
-    if (!decoded.problem.empty()) checker_.note_unread(place + live::mask_secrets(clip(decoded.problem, 400)));
+    if (!decoded.problem.empty() && !is_only_for_clients(port))
+      checker_.note_unread(place + live::mask_secrets(clip(decoded.problem, 400)));
     return read_all(std::move(decoded.messages), connection->decoder->format(),
                     forth ? connection->forth : connection->back, forth ? connection->back : connection->forth);
   };
+}
+
+// A node may forward a client's request, and the command for a member change runs at a node's address.
+bool Reader::is_only_for_clients(std::uint16_t port) const {
+  return port == live::client_port_in_namespace && !raft_ports_.empty() && !raft_ports_.contains(port);
 }
 
 live::ReadMessages Reader::read_json(const NodeName& from, const NodeName& to, std::string_view body) {
@@ -205,6 +211,7 @@ void Reader::note_recognised(const WireMessage& message, const raft_check::Sent&
     return;
   }
   if (format_.empty()) format_ = format;
+  if (way.port != 0) raft_ports_.insert(way.port);
   if (std::string& example = examples_[{meaning.kind, meaning.is_reply, meaning.entries.empty()}]; example.empty()) {
     example =
         fmt::format("{} → {}: {}", checker_.known().name(way.from), checker_.known().name(way.to), sent.arrow->label);

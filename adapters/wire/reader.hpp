@@ -89,6 +89,7 @@ class Reader final : public live::MessageReader {
   live::ReadMessages read_all(std::vector<WireMessage> messages, std::string_view format, Direction& way,
                               Direction& back);
   raft_check::Sent read_one(const WireMessage& message, Direction& way, Direction& back);
+  [[nodiscard]] bool is_only_for_clients(std::uint16_t port) const;
   Request take_request(OpenCalls& calls, std::uint64_t number);
   void note_recognised(const WireMessage& message, const raft_check::Sent& sent, std::string_view format,
                        const Direction& way);
@@ -116,6 +117,7 @@ class Reader final : public live::MessageReader {
   std::map<NodeIndex, std::string> groups_;  // by receiver: what tells the Raft group of its first request
   std::map<NodeName, Instant> answered_;
   std::vector<std::vector<std::string>> situations_by_episode_;
+  std::set<std::uint16_t> raft_ports_;  // A message of Raft was sent to them.
   std::set<NodeName> started_;
   std::set<NodeName> removed_;  // The cluster was asked to remove them, and has not taken them back.
   int changes_in_flight_ = 0;

@@ -12,6 +12,9 @@
 
 namespace faultline::live {
 
+// A node in a network namespace serves its clients there. Only such a node's client port is behind the gate.
+inline constexpr std::uint16_t client_port_in_namespace = 2379;
+
 // What some bytes have completed.
 struct ReadMessages {
   std::vector<RaftMessage> contents = {};

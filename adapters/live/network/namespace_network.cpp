@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <fstream>
 
+#include "gate/message_reader.hpp"
 #include "history/base/descriptor.hpp"
 #include "leftovers/namespaces.hpp"
 #include "local/spawn.hpp"
@@ -14,7 +15,6 @@ namespace faultline::live {
 namespace {
 
 constexpr std::uint16_t peer_port = 2380;
-constexpr std::uint16_t client_port = 2379;
 constexpr const char* harness_address = "10.99.0.254";
 constexpr const char* client_addresses = "10.99.64.0/18";  // all of them local to the bridge's namespace
 constexpr std::size_t clients_a_block = 250;
@@ -117,7 +117,7 @@ NodeAddresses NamespaceNetwork::addresses(const NodeName& node) const {
   const std::string host = address(index_of(node));
   return {.peer_listen = {host, peer_port},
           .peer_advertise = {host, peer_port},
-          .client = {host, client_port},
+          .client = {host, client_port_in_namespace},
           .more = ports_above({host, peer_port}, options_.needs.more_ports)};
 }
 

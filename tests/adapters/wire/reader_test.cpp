@@ -373,6 +373,20 @@ TEST(Reader, UnreadableBytesSuspendTheRulesThatArgueFromAMissingMessage) {
   }
 }
 
+TEST(Reader, UnreadableBytesAtTheClientPortMatterOnlyIfRaftMayUseIt) {
+  const auto problem_after_vote_at = [](std::optional<std::uint16_t> port) {
+    Cluster cluster(confirmed);
+    const std::string vote = "POST /vote HTTP/1.1\r\nContent-Length: 10\r\n\r\n{\"term\":2}";
+    if (port) cluster.reader->open_connection("n1", "n2", *port)(true, vote).delivered();
+    cluster.reader->open_connection("n3", "n2", live::client_port_in_namespace)(true, "\x16\x03\x01\x02\x05\x01 hello")
+        .delivered();
+    return cluster.reader->summary().problem;
+  };
+  EXPECT_EQ(problem_after_vote_at(80), "");
+  EXPECT_NE(problem_after_vote_at(live::client_port_in_namespace), "");
+  EXPECT_NE(problem_after_vote_at(std::nullopt), "");
+}
+
 TEST(Reader, ADeposedLeaderMayStillSendWhatItsSuccessorGaveIt) {
   for (const bool is_deposed : {false, true}) {
     Cluster cluster;
