@@ -96,6 +96,8 @@ std::shared_ptr<const ModelMessage> SituationWatch::read(const Sent& sent, const
   } else if (is_reply) {
     handle_all_requests(node, *message);
   }
+  const bool has_led_term = node.as_handled.role == NodeModel::Role::leader && node.as_handled.term == message->term;
+  if (sent.message.is_of_leader() && !has_led_term) node.leads_since = now;
   node.as_handled.send(*message);
   // Without calls, a node may ignore a request. It may also have sent this one before it handled them.
   if (!is_reply && !has_calls_) handle_all_requests(node, *message);
@@ -148,7 +150,7 @@ void SituationWatch::delivered(const Sent& sent, Instant now) {
 void SituationWatch::handle_replies(Node& node, const ModelMessage& next_sent) {
   const std::int64_t shown_term = next_sent.is_reply ? next_sent.replier_term : next_sent.term;
   for (const Arrival& reply : std::exchange(node.replies, {})) {
-    // A node that goes on in an older term has not seen the reply, or not yet.
+    // A node that continues in an older term has not seen the reply, or not yet.
     if (reply.message->replier_term > shown_term) continue;
     count(reply.situations);
     node.as_handled.take_reply(*reply.message);
@@ -213,8 +215,19 @@ void SituationWatch::forget_matches_of(NodeIndex follower) {
   }
 }
 
+// A leader that hears from no majority steps down without a message.
+void SituationWatch::note_step_down(Node& node, const NodeStatus& status, Instant sampled) {
+  // The answer to the probe may have been computed just before the node won.
+  constexpr Duration age_of_answer = std::chrono::milliseconds(100);
+  if (status.role.empty() || status.leads() || sampled - age_of_answer < node.leads_since) return;
+  for (NodeModel* model : {&node.as_delivered, &node.as_handled}) {
+    if (model->role == NodeModel::Role::leader && status.term >= model->term) model->role = NodeModel::Role::follower;
+  }
+}
+
 void SituationWatch::see_status(NodeIndex node, const NodeStatus& status, Instant sampled) {
   Node& shown = node_at(node);
+  note_step_down(shown, status, sampled);
   const std::int64_t last = shown.as_delivered.log.last();
   const std::int64_t term = status.term.value_or(shown.as_handled.term);
   const std::int64_t earlier_term = std::exchange(shown.term_at_status, term);

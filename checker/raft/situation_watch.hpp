@@ -18,7 +18,7 @@ class SituationWatch {
   void delivered(const Sent& sent, Instant now);
   void restart(NodeIndex node, bool is_wiped);
 
-  // A sample of the status probe, which alone shows that a node has compacted its log.
+  // A sample of the status probe, which alone shows that a node has compacted its log or silently stepped down.
   void see_status(NodeIndex node, const NodeStatus& status, Instant sampled);
   // A client has sent a write to the node, or has stopped waiting for it.
   void begin_write(NodeIndex node, Process client);
@@ -51,6 +51,7 @@ class SituationWatch {
     std::uint64_t arrivals = 0;
     std::set<Process> clients;             // They have sent a write while it led.
     std::map<NodeIndex, Instant> sent_to;  // as a leader
+    Instant leads_since = Instant::max();  // when it sent the first request of its term
     Instant sends_until = Instant::min();  // Its next request is due by then, if it still leads.
     std::optional<std::int64_t> shown_compaction;
     std::int64_t term_at_status = NodeModel::never, commit_at_status = no_index;
@@ -65,6 +66,7 @@ class SituationWatch {
   void handle_answered(Node& node, const Sent& sent, const ModelMessage& reply);
   void handle_all_requests(Node& node, const ModelMessage& next_sent);
   void handle(Node& node, const Arrival& request, const ModelMessage* reply);
+  static void note_step_down(Node& node, const NodeStatus& status, Instant sampled);
   void forget_matches_of(NodeIndex follower);
   void count(const SituationSet& situations);
 

@@ -111,8 +111,8 @@ class Recognition {
     meet("append-during-transfer", node_.transfer && !message_.entries.empty());
     if (fit != Fit::matches) return;
     const auto conflict = log_.first_conflict(message_.entries);
-    const bool goes_on = !conflict && log_.last() > std::max(message_.end, node_.commit_at_most);
-    meet("append-commit-beyond", goes_on && message_.commit > std::max(message_.end, node_.commit_at_most));
+    const bool has_longer_log = !conflict && log_.last() > std::max(message_.end, node_.commit_at_most);
+    meet("append-commit-beyond", has_longer_log && message_.commit > std::max(message_.end, node_.commit_at_most));
     meet("append-commit-behind", message_.commit && *message_.commit < node_.commit);
     if (conflict) see_truncation(*conflict);
     if (!conflict && !message_.entries.empty()) see_entries(previous.index);

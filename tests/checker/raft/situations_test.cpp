@@ -309,6 +309,17 @@ TEST_F(SeemingSituation, ANodeMayHaveTakenASnapshotThatNoStatusHasShown) {
   EXPECT_FALSE(met().contains("snapshot-applied"));
 }
 
+TEST_F(SeemingSituation, ALeaderHasSteppedDownOnlyIfAStatusFromAfterItsElectionSaysSo) {
+  elect(0, 1, 1);
+  for (const bool is_later : {false, true}) {
+    const Sent late = ask(0, 1, append(1, {}, {1}));
+    now += std::chrono::milliseconds(is_later ? 200 : 1);
+    checker.situations().see_status(0, {.role = "candidate", .term = 1}, now);
+    hand_over(late, 1);
+    EXPECT_EQ(met().contains("ack-at-deposed"), is_later);
+  }
+}
+
 // The textbook's nodes crash, handle messages late and out of order, and have replies of every dialect.
 TEST(Situations, AreSeldomClaimedInVainAndMostlyRecognised) {
   struct Runs {
