@@ -78,6 +78,27 @@ TEST(Nights, ShortOnesTakeTurnsUntilEachTestHasAResultAlsoBesideTestsThatAreNeve
   EXPECT_EQ(nights.tests_without_result(), never);
 }
 
+TEST(Nights, ATestThatNeedsItsOwnClusterDoesNotWaitForThoseOfTheLastNight) {
+  ShortNights nights{.runs = 6};
+  nights.play();
+  const std::set<std::string> left_out = nights.tests_without_result();
+  ASSERT_FALSE(left_out.empty());
+  const Baseline baseline = baseline_of(nights.history);
+  SuiteCases cases =
+      enumerate_cases(choose_variants({}).value(), {.has_next_version = false, .compaction = "snapshot"});
+  put_oldest_first(cases, baseline);
+  SuitePlanner planner(cases, SuitePlanner::Use::night, baseline);
+  // The first runs also see whether the server still takes its commands.
+  while (!left_out.contains(cases[planner.next(1, 0).cases.front()].test)) ASSERT_TRUE(planner.has_next());
+  std::size_t runs = 0;
+  for (; planner.has_next(); ++runs) {
+    const SuiteBatch batch = planner.next(1, runs);
+    if (cases[batch.cases.front()].last_night > 0) break;
+    for (const std::size_t index : batch.cases) EXPECT_TRUE(left_out.contains(cases[index].test)) << cases[index].test;
+  }
+  EXPECT_GT(runs, 1U);
+}
+
 TEST(Nights, TheVariantsOfATestTakeTurnsToo) {
   ShortNights nights{.runs = 8};
   for (int night = 0; night < 30; ++night) nights.play();
