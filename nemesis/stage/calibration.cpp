@@ -133,7 +133,7 @@ void measure_transfer(Stage& stage) {
                 if (has_new_term()) known.transfer_delay = stage.now() - began;
                 known.transfer_failure = "the action transfer changed no leader, even without a fault";
                 known.was_transfer_refused = was_refused();
-                if (was_refused()) known.transfer_failure += "; the action says: " + stage.nemesis().refusal(request);
+                if (was_refused()) known.transfer_failure += "; the action failed: " + stage.nemesis().refusal(request);
               });
 }
 

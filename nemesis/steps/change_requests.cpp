@@ -108,7 +108,8 @@ class ChangeWatch : public std::enable_shared_from_this<ChangeWatch> {
     if (stage_.state().has_failing_disk) return;
     if (!is_first_taken()) {
       const Value answer = stage_.nemesis().report(requests_.front()).get("unconfirmed");
-      const std::string reason = answer.is_string() ? fmt::format("it says: {}", answer.as_text()) : "it was not asked";
+      const std::string reason =
+          answer.is_string() ? fmt::format("the command failed: {}", answer.as_text()) : "it was not asked";
       return stage_.miss(fmt::format("{} did not take the change of members; {}", leader_, reason),
                          /*is_refused=*/answer.is_string());
     }

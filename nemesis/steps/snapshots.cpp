@@ -42,14 +42,17 @@ bool has_dropped_entries(Stage& stage, const NodeName& leader, const BeforeSnaps
 // A leader may keep its log behind a snapshot. Unless the status rules that out, the receiver must be sent a
 // snapshot, or store one.
 void expect_install(Stage& stage, const NodeName& leader, const NodeName& absent) {
-  if (stage.status(leader).snapshot || stage.setting().takes_snapshots_often) return;
+  const bool takes_own_snapshots = stage.setting().takes_snapshots_often;
+  if (stage.status(leader).snapshot || (takes_own_snapshots && !stage.calibration().reads_messages)) return;
   stage.filter().watch(absent);
   const std::size_t chunks = stage.filter().seen().snapshots_to(absent);
   stage.state().last_checks.emplace_back([=, &stage, files = snapshot_files(stage, absent)] {
     const bool was_sent = stage.filter().seen().snapshots_to(absent) > chunks;
     if (stage.state().lack == no_snapshot && was_sent) stage.state().lack.clear();
     if (stage.state().lack == no_snapshot) stage.note_unsent_snapshot();
-    if (!was_sent && snapshot_files(stage, absent) == files)
+    if (was_sent) return;
+    if (takes_own_snapshots) return stage.doubt(absent + " was sent no snapshot");
+    if (snapshot_files(stage, absent) == files)
       stage.doubt(absent + " was not seen to install a snapshot; add `snapshot` to the status");
   });
 }
@@ -110,7 +113,7 @@ void write_until_dropped(Stage& stage, const NodeName& leader, const Nodes& node
     if (!requests->empty() && stage.setting().episode.walk.empty()) {
       const std::string refusal = stage.nemesis().refusal(requests->front());
       return stage.miss(leader + " dropped no entries for the action `snapshot`" +
-                            (refusal.empty() ? "" : "; the action says: " + refusal),
+                            (refusal.empty() ? "" : "; the action failed: " + refusal),
                         /*is_refused=*/!refusal.empty());
     }
     stage.note_lack_of_snapshots();
@@ -129,8 +132,10 @@ void ask_for_snapshot(Stage& stage, const NodeName& node, bool must_succeed) {
     if (stage.nemesis().has_succeeded(request)) {
       stage.see(Fact::snapshot_taken);
       stage.tell(node + " takes a snapshot.", {Changed::snapshot, {node}});
+      // Only its status shows which situation the next message meets.
+      if (stage.status(node).snapshot) stage.look(node);
     } else if (must_succeed) {
-      stage.miss(node + " refused to take a snapshot; it says: " + stage.nemesis().refusal(request),
+      stage.miss(node + " refused to take a snapshot: " + stage.nemesis().refusal(request),
                  /*is_refused=*/true);
     }
   });

@@ -57,7 +57,9 @@ Result<void> says_it(const Result<std::string>& said, const Probe& probe, const 
   const auto matches = [&](const live::LinePattern& pattern) { return pattern.matches(said.value()); };
   const bool has_pattern = probe.matches.empty() || std::ranges::any_of(probe.matches, matches);
   if (has_pattern && said.value().find(filled(probe.says, values)) != std::string::npos) return {};
-  return Error::environment("it says: " + escape_controls(clip(live::mask_secrets(without_nuls(said.value())), 200)));
+  std::string answer = live::mask_secrets(without_nuls(said.value()));
+  answer.erase(answer.find_last_not_of("\r\n") + 1);
+  return Error::environment("it says: " + escape_controls(clip(answer, 200)));
 }
 
 Result<std::string> answer_of_server(const Probe& probe, const http::Server& server, const Texts& values,
