@@ -181,6 +181,18 @@ class Hunts(WithStore):
         self.assertEqual([run['planned']['stage'] for run in after].count('usual settings'), 1)
         self.expect(f'faultline hunt {self.SHORT} --set plant=window --out {directory}', 64, 'another plan')
 
+    def test_slow_every_run_without_a_verdict_is_kept(self):
+        self.write('hunt.toml', 'hunt.target = "store"\n[targets.store]\nsystem = "system.toml"\nnemesis = "kill"\n'
+                                'time-limit = "1s"\ncheck-time-limit = "1us"\n')
+        hunt = self.start('faultline campaign hunt.toml --parallel 2 --out hunt', stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
+        undecided = lambda: [run['run'] for run in self.results('hunt') if run['outcome'] == 'unknown']
+        for count in range(1, 13):
+            self.eventually(lambda: (self.folder / 'hunt/hunt.json').exists() and len(undecided()) >= count)
+        hunt.send_signal(signal.SIGINT)
+        self.assertEqual(hunt.wait(), 130)
+        for run in undecided():
+            self.assertTrue(list(self.folder.glob(f'hunt/runs/{run}/**/history.jsonl')), run)
+
     def test_shards_of_a_campaign_file_merge_and_known_findings_do_not_fail(self):
         self.edit('store.py', "    global writes\n", "    global writes\n    print('panic: planted', flush=True)\n")
         self.write('hunt.toml', """[hunt]
