@@ -79,7 +79,8 @@ struct SuiteCase {
   bool is_extra = false;     // Its test has passed before, so it is reported only if it gets a result.
   bool has_lease = false;    // see composed::TestResult
 
-  std::size_t last_night = 0;  // the number of the last night that played its test, or 0
+  // The number of the last night that played its test. It is 0 if none did, or if the case is due every night.
+  std::size_t last_night = 0;
 
   reports::DropReason why_dropped = {};  // absent while it is open, or if it needs none
 

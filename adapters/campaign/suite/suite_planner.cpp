@@ -160,6 +160,12 @@ bool is_presumed(suite::Basic basic, const std::string& test, const SuiteCases& 
   return !suite::is_basic(test) && std::ranges::any_of(cases, has_passed);
 }
 
+// Few of the oldest tests may fit on one cluster. Much newer ones must not take the time that the rest of them need.
+bool is_overdue(const SuiteCase& one, const SuiteCase& other) {
+  if (one.last_night == 0) return other.last_night > 0;
+  return other.last_night > one.last_night + 1;
+}
+
 }  // namespace
 
 const Sighting& first_sighting(const std::vector<Sighting>& sightings) {
@@ -371,8 +377,7 @@ std::vector<std::size_t> SuitePlanner::choose_cases(std::size_t clusters) const 
     if (one.runs_alone || one.is_undecided || one.needs.nodes != first.needs.nodes || one.settings != first.settings)
       continue;
     if (suite::is_basic(one.test) != suite::is_basic(first.test) || (is_of_first_round && round > 0)) continue;
-    // Few of the oldest tests may fit on one cluster. Newer ones must not take the time that the rest of them need.
-    if (is_of_first_round && one.last_night > first.last_night) continue;
+    if (is_of_first_round && is_overdue(first, one)) continue;
     if (has_only_member_changes && !one.changes_members()) continue;
     if (one.skews_clocks()) {
       if (!clock_case && member_changes.empty()) clock_case = index;

@@ -88,8 +88,7 @@ TEST(Nights, ATestThatNeedsItsOwnClusterDoesNotWaitForThoseOfTheLastNight) {
       enumerate_cases(choose_variants({}).value(), {.has_next_version = false, .compaction = "snapshot"});
   put_oldest_first(cases, baseline);
   SuitePlanner planner(cases, SuitePlanner::Use::night, baseline);
-  // The first runs also see whether the server still takes its commands.
-  while (!left_out.contains(cases[planner.next(1, 0).cases.front()].test)) ASSERT_TRUE(planner.has_next());
+  (void)planner.next(1, 0);  // The first run also sees whether the server still takes its commands.
   std::size_t runs = 0;
   for (; planner.has_next(); ++runs) {
     const SuiteBatch batch = planner.next(1, runs);
@@ -97,6 +96,28 @@ TEST(Nights, ATestThatNeedsItsOwnClusterDoesNotWaitForThoseOfTheLastNight) {
     for (const std::size_t index : batch.cases) EXPECT_TRUE(left_out.contains(cases[index].test)) << cases[index].test;
   }
   EXPECT_GT(runs, 1U);
+}
+
+TEST(Nights, TheCommandsThatWorkedAreTriedInTheFirstRunAlsoIfAnotherWasNeverTried) {
+  ShortNights nights{.runs = 4};
+  nights.play();
+  PastCampaign& earlier = nights.history.back();
+  for (const SuiteCase& one : nights.cases) {
+    if (!one.needs.spare) continue;
+    earlier.marks.erase(one.test);
+    std::erase_if(earlier.played, [&](const std::string& key) { return key.starts_with(one.test + ":"); });
+  }
+  const Baseline baseline = baseline_of(nights.history);
+  SuiteCases cases =
+      enumerate_cases(choose_variants({}).value(), {.has_next_version = false, .compaction = "snapshot"});
+  put_oldest_first(cases, baseline);
+  const SuiteBatch first = SuitePlanner(cases, SuitePlanner::Use::night, baseline).next(1, 0);
+  for (const auto command : {&suite::Needs::compaction, &suite::Needs::working_transfer}) {
+    EXPECT_TRUE(std::ranges::any_of(first.cases, [&](std::size_t index) {
+      const SuiteCase& one = cases[index];
+      return one.needs.*command && baseline.has_passed(one.test, one.variant, settings_key(one));
+    }));
+  }
 }
 
 TEST(Nights, TheVariantsOfATestTakeTurnsToo) {

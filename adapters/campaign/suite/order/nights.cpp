@@ -79,7 +79,7 @@ void put_oldest_first(SuiteCases& cases, const Baseline& earlier) {
     const bool is_requested = one.needs.groups.contains("upgrade") && one.lack.empty();
     const bool is_urgent = is_still_failing(one, earlier) || for_commands.contains(case_key(one));
     const Rank rank(!is_requested, !is_urgent, turns.at(one.test), last_night_of(earlier.case_nights, case_key(one)));
-    one.last_night = turns.at(one.test).first;
+    one.last_night = is_urgent || is_requested ? 0 : turns.at(one.test).first;
     by_rank.emplace(rank, std::move(one));
   }
   cases.clear();
