@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 
 #include <faultline/formats.hpp>
@@ -274,6 +275,17 @@ HttpRequest request_of(const Mapping& mapping, const Question& question, Texts v
   return request;
 }
 
+bool is_absent_as_for_read(unsigned status, const Mapping& deletion, const ClientDescription& client) {
+  if (!deletion.absent.empty() || deletion.refused.contains(status) || client.certainly_not.contains(status))
+    return false;
+  // At another path, a 404 may mean that the server has no such route.
+  const auto route = [](const Mapping& mapping) { return mapping.path.substr(0, mapping.path.find('?')); };
+  return std::ranges::any_of(std::array{"read", "get"}, [&](const char* f) {
+    const auto read = client.http.find(f);
+    return read != client.http.end() && read->second.absent.contains(status) && route(read->second) == route(deletion);
+  });
+}
+
 Answer answer_of(const http::Reply& reply, const Question& question, const Mapping& mapping,
                  const std::set<unsigned>& certainly_not) {
   const Answer refused{.type = EventType::fail, .error = "precondition-failed", .is_own = true};
@@ -286,7 +298,7 @@ Answer answer_of(const http::Reply& reply, const Question& question, const Mappi
   };
   if (mapping.refused.contains(reply.status)) return refused;
   if (mapping.absent.contains(reply.status))
-    return has_result(question) ? Answer{.type = EventType::ok, .is_own = true} : refused;
+    return has_result(question) || question.f == "delete" ? Answer{.type = EventType::ok, .is_own = true} : refused;
   if (reply.status / 100 != 2)
     return unclear(certainly_not.contains(reply.status) ? EventType::fail : EventType::info, "");
   if (reports_an_error(reply.body, mapping)) return unclear(EventType::info, " with an error:");

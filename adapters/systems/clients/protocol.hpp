@@ -50,6 +50,8 @@ struct Answer {
 std::string line_of(std::int64_t id, const Question& question, std::string_view node);
 // `said`: the line as JSON, an object with an id.
 Answer answer_of(const Value& said, const Question& question);
+// Whether the status tells a deletion without an `absent` of its own what it tells a read of the same path.
+bool is_absent_as_for_read(unsigned status, const Mapping& deletion, const ClientDescription& client);
 
 struct HttpRequest {
   std::string method, path;

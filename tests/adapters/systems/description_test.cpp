@@ -77,6 +77,17 @@ TEST(Requests, OnlyWhatIsNamedIsAFailure) {
     EXPECT_EQ(type(status, ""), status == 409 || status == 429 ? EventType::fail : EventType::info);
 }
 
+TEST(Requests, ADeletionOfAnAbsentKeyIsDoneSoThatAReadCanContradictIt) {
+  const Mapping deletion = mapping_of("delete", "request = 'DELETE /kv/{key}', absent = 404");
+  EXPECT_TRUE(answer_of({404, "", ""}, {.f = "delete"}, deletion, {}).is_ok());
+  ClientDescription client;
+  client.http["read"] = mapping_of("read", "request = 'GET /kv/{key}?quorum=1', absent = 404");
+  const Mapping plain = mapping_of("delete", "request = 'DELETE /kv/{key}'");
+  EXPECT_TRUE(is_absent_as_for_read(404, plain, client));
+  EXPECT_FALSE(is_absent_as_for_read(503, plain, client));
+  EXPECT_FALSE(is_absent_as_for_read(404, mapping_of("delete", "request = 'POST /remove/{key}'"), client));
+}
+
 TEST(Requests, AValueThatIsNotThereIsNotNil) {
   const Mapping mapping = mapping_of("read", "request = 'GET /', value = '/a~1b/0/{key}'");
   const auto read = [&](const char* body) {

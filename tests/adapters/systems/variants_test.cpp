@@ -176,6 +176,7 @@ TEST(Replies, OnlyAPatternForItMakesAFailureOrASuccess) {
   EXPECT_EQ(answer_to_line("lost the lead, try n2", write, patterns).redirect, "n2");
   EXPECT_EQ(answer_to_line("=7", read, patterns).value, Value(7));
   EXPECT_TRUE(answer_to_line("", read, patterns).is_ok());
+  EXPECT_TRUE(answer_to_line("", {.f = "delete"}, patterns).is_ok());
   EXPECT_FALSE(with_patterns({}, {.status = 503}, read, patterns).is_ok());
   EXPECT_FALSE(with_patterns({}, {.status = 500, .body = "OK"}, write, patterns).is_ok());
   EXPECT_EQ(

@@ -42,8 +42,10 @@ std::optional<Answer> decided_answer(const Matches& found, const Question& quest
     return done;
   }
   // The empty body that tells a read of a missing key may also be the reply to a `cas` that succeeded.
-  const bool needs_key = question.f == "cas" || question.f == "delete";
-  if (needs_key && found.is_absent && !found.success_patterns.empty()) return refusal;
+  if (!found.is_absent || found.success_patterns.empty()) return std::nullopt;
+  if (question.f == "cas") return refusal;
+  // The store says that the key is absent now, as after any other deletion. A later read can contradict that.
+  if (question.f == "delete") return Answer{.type = EventType::ok, .is_own = true};
   return std::nullopt;
 }
 

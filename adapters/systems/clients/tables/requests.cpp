@@ -107,6 +107,8 @@ class Requests final : public Channel {
     if (exchange.may_be_cut && reply.body.empty() && reply.status / 100 == 2 && has_result(question) &&
         !mapping.absent.empty() && !mapping.absent.contains(reply.status))
       return {.error = "the server closed the connection before the body of its reply"};
+    if (question.f == "delete" && is_absent_as_for_read(reply.status, mapping, client_))
+      return {.type = EventType::ok, .is_own = true};
     Answer answer = systems::answer_of(reply, question, mapping, client_.certainly_not);
     answer = with_patterns(std::move(answer), reply, question, mapping.replies);
     answer.error = live::mask_error(std::move(answer.error));
