@@ -292,9 +292,14 @@ class MessageCheck {
          .marked = {held.entry.index},
          .circumstance = request_.position->index >= held.entry.index ? "longer-log" : ""});
     const auto& late = node_.late_request;
-    if (!late || !late->has_entries() || *request_.position < late->last || has_restarted_since(held)) return;
-    found_.back().circumstance = "late-append";
-    found_.back().sentence += " In between it got a late append, which may have cut its log.";
+    if (!late || has_restarted_since(held)) return;
+    const bool is_snapshot = late->kind == Kind::snapshot;
+    // Unless the candidate has all that this message has, the cut would not explain the vote.
+    if (!is_snapshot && (!late->has_entries() || *request_.position < late->last)) return;
+    if (is_snapshot && request_.position->index < late->last.index) return;
+    found_.back().circumstance = is_snapshot ? "late-snapshot" : "late-append";
+    found_.back().sentence +=
+        fmt::format(" In between it got a late {}, which may have cut its log.", is_snapshot ? "snapshot" : "append");
     found_.back().context.push_back(late->arrow);
   }
 

@@ -143,6 +143,9 @@ std::string signature_of(const RuleViolation& violation) {
 
 std::string_view where_to_look(const RuleViolation& violation) {
   const RaftRuleInfo& rule = *find_raft_rule(violation.rule);
+  // A node that has cut its log rightly votes for a shorter one.
+  if (violation.circumstance.starts_with("late-") && rule.rule == RaftRule::up_to_date_vote)
+    return info_of(RaftRule::entries_stay).advice;
   const std::array<std::string_view, 4> advice{
       rule.advice, "Look at what a node stores before it answers, and at what it reads when it starts.",
       "Look at whether a node syncs its files and their directory before it answers.",

@@ -45,6 +45,7 @@ TestNames tests_of(const RuleViolation& violation) {
     case votes_of_its_term: return {"late-vote"};
     case up_to_date_vote:
       if (how == "late-append") return {"late-append", "late-catch-up", "shorter-log", "older-log"};
+      if (how == "late-snapshot") return {"late-snapshot", "shorter-log", "older-log"};
       return how.empty() ? TestNames{"shorter-log", "older-log"} : TestNames{"older-log"};
     case old_term_refused: return {how.empty() ? "old-leader" : ""};
     case commit_majority:
@@ -176,12 +177,12 @@ std::vector<BrokenRule> broken_rules_in(const SuiteCases& cases) {
       merge({info.rule, any}, {info.rule, Interruption::nothing});
   }
   merge({RaftRule::answer_after_commit, Interruption::nothing}, {RaftRule::commit_majority, Interruption::nothing});
-  // A node that cuts its log at a late append then rightly votes for a shorter one.
+  // A node that cuts its log at a late append or snapshot then rightly votes for a shorter one.
   const Key votes(RaftRule::up_to_date_vote, Interruption::nothing);
-  const auto follows_late_append = [](const Sighted& one) {
-    return one.second->violation->circumstance == "late-append";
+  const auto follows_late_message = [](const Sighted& one) {
+    return one.second->violation->circumstance.starts_with("late-");
   };
-  if (groups.contains(votes) && std::ranges::all_of(groups.at(votes), follows_late_append))
+  if (groups.contains(votes) && std::ranges::all_of(groups.at(votes), follows_late_message))
     merge(votes, {RaftRule::entries_stay, Interruption::nothing});
   std::vector<BrokenRule> rules;
   rules.reserve(groups.size());

@@ -243,6 +243,17 @@ TEST_F(RaftScript, ALateVoteExplainsNoTermInWhichItsReceiverDidNotStand) {
   EXPECT_EQ(violations[0].circumstance, "no-election");
 }
 
+TEST_F(RaftScript, AVoteForAShorterLogAfterALateSnapshotPointsAtTheSnapshot) {
+  replicate_two();
+  call(0, 1, {.kind = Kind::snapshot, .term = 1, .position = LogPosition{1, 1}});
+  call(2, 1, vote(2, {1, 1}));
+  const std::vector<RuleViolation> violations = final_violations(checker);
+  ASSERT_EQ(violations.size(), 1U);
+  EXPECT_EQ(violations[0].rule, "up-to-date-vote");
+  EXPECT_EQ(violations[0].circumstance, "late-snapshot");
+  EXPECT_EQ(where_to_look(violations[0]), info_of(RaftRule::entries_stay).advice);
+}
+
 TEST_F(RaftScript, AWipedNodeMayForgetEverything) {
   replicate_two();
   checker.restart(1, /*is_wiped=*/true);
