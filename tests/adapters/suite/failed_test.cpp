@@ -96,6 +96,23 @@ TEST(Failed, ItFindsWhatTheFailureHadHidden) {
   EXPECT_EQ(loop.plays("power-loss"), 0U);
 }
 
+TEST(Failed, ATestThatMetHarmWhileItWaitedPlaysAllItsOtherVariants) {
+  const SuiteCases all = enumerate_cases(choose_variants({}).value(), {.compaction = "snapshot"});
+  const auto is_played = [&all](const std::string& harmed_variants) {
+    const Value result = parse_json(R"({"failures":[{"test":"figure-8:backlog-12"}],"tests":[
+        {"name":"figure-8","variants":[{"name":"backlog-12","state":"failed"}]},
+        {"name":"surviving-write","variants":[{"name":"plain","state":"blocked"},{"name":"snapshot","state":"not-run"}]}],
+        "marks":{"surviving-write":{"mark":"harmed","failing":[)" +
+                                    harmed_variants + "]}}}")
+                             .value();
+    return std::ranges::any_of(choose_failed_cases(all, std::span(&result, 1)).cases, [](const SuiteCase& one) {
+      return one.test == "surviving-write" && one.variant == "snapshot" && !one.is_optional;
+    });
+  };
+  EXPECT_TRUE(is_played(R"("plain")"));
+  EXPECT_FALSE(is_played(""));
+}
+
 TEST(Failed, TestsThatAreNeverReachedDoNotSpoilTheSuccess) {
   const auto system = [](Behaviour in_figure_8) -> System {
     return [=](const ComposedEpisode& one) {

@@ -110,13 +110,24 @@ std::set<std::string> tests_that_passed(const SuiteCases& cases, const LastResul
   return tests;
 }
 
-SuiteCases cases_after_failures(const SuiteCases& cases, const LastResults& last,
-                                const std::set<std::string>& passed_tests) {
-  std::set<std::string> failed_tests;
+// The tests that have failed, and those that met harm while they waited for a fix. Such harm may be a second bug, which
+// only another variant shows reliably. If many tests met some, the first bug is the likelier cause.
+std::set<std::string> suspected_tests(const SuiteCases& cases, const LastResults& last) {
+  constexpr std::size_t few_tests = 4;
+  std::set<std::string> failed, harmed;
   for (const SuiteCase& one : cases) {
     const LastResult& result = last.at(variant_name(one));
-    if (result.is_failure() || result.state == "failed") failed_tests.insert(one.test);
+    if (result.is_failure() || result.state == "failed") failed.insert(one.test);
+    if (result.has_met_harm && result.state != "known") harmed.insert(one.test);
   }
+  std::erase_if(harmed, [&failed](const std::string& test) { return failed.contains(test); });
+  if (harmed.size() <= few_tests) failed.merge(harmed);
+  return failed;
+}
+
+SuiteCases cases_after_failures(const SuiteCases& cases, const LastResults& last,
+                                const std::set<std::string>& passed_tests) {
+  const std::set<std::string> failed_tests = suspected_tests(cases, last);
   SuiteCases chosen;
   std::set<std::string> variants;
   for (SuiteCase one : cases) {
