@@ -54,7 +54,6 @@ runs:
         OPTIONS: ${{ inputs.options }}
         HISTORY: ${{ inputs.history }}
         BASELINE: ${{ inputs.baseline }}
-        MEGABYTES: ${{ inputs.megabytes }}
         MAIN: refs/heads/${{ github.event.repository.default_branch }}
         OUT: ${{ runner.temp }}/${{ inputs.artifact }}
       run: |
@@ -96,8 +95,14 @@ runs:
             echo "::warning::this suite has no verdict, so pull requests keep the previous baseline"
           fi
         fi
-        faultline-nights trim "$OUT" "$MEGABYTES" || true
         exit $code
+    # A job that was cancelled uploads its pages too.
+    - shell: bash
+      if: always()
+      env: {OUT: "${{ runner.temp }}/${{ inputs.artifact }}", MEGABYTES: "${{ inputs.megabytes }}"}
+      run: |
+        sudo -n chown -fhR "$(id -u)" "$OUT" 2>/dev/null || true
+        faultline-nights trim "$OUT" "$MEGABYTES" || true
     - uses: actions/upload-artifact@v6
       if: always()
       with:

@@ -1,6 +1,6 @@
 # The Raft suite for each pull request, and a campaign every night. Copy this file to .github/workflows/faultline.yml
-# and action.yml to .github/actions/faultline/action.yml, and set `env`. If your system is no Raft, remove the jobs `suite`
-# and `suite-baseline`.
+# and action.yml to .github/actions/faultline/action.yml, and set `env`. If your system is no Raft, or is a built-in target
+# without a description, remove the jobs `suite` and `suite-baseline`.
 #
 # With 3 minutes for each job's setup, 31 nights and 120 suites take 1,828 minutes a month. Earlier results are kept in
 # the branches `nights` and `suite-baseline`, which the first runs create. Only jobs on the default branch may write.
