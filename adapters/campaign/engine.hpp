@@ -134,7 +134,8 @@ class CampaignEngine {
   FindingTally tally_;
   std::set<std::string> excused_causes_;  // of the runs that were kept
   std::set<std::string> told_;            // the ids of the findings that were printed
-  bool has_news_ = false;                 // that are not on the page
+  // Some are not on the page yet. The first page is written at once, so that a killed campaign leaves its junit.xml.
+  bool has_news_ = true;
   Duration page_written_{}, next_page_{};
   std::string out_of_time_;  // says so, once the total budget has run out
   JobPool pool_;

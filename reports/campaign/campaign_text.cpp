@@ -213,13 +213,16 @@ std::string render_campaign_junit(const CampaignReport& report) {
                                               as_xml(c.name), canary_word(c), as_xml(c.expected))
                                 : "");
   }
+  std::string properties = properties_for_junit(campaign_properties(report));
+  if (const std::string programs = tested_programs(report); !programs.empty())
+    properties.insert(0, fmt::format("      <property name=\"system\" value=\"{}\"/>\n", xml(programs)));
   const std::string counts = fmt::format("tests=\"{}\" failures=\"{}\" errors=\"{}\" skipped=\"{}\" time=\"{:.3f}\"",
                                          tests, failures, errors, skipped, report.seconds);
   return fmt::format(
       "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"faultline\" {}>\n  <testsuite name=\"{}\" "
       "{}>\n    <properties>\n{}    </properties>\n{}  "
       "</testsuite>\n</testsuites>\n",
-      counts, as_xml(report.name), counts, properties_for_junit(campaign_properties(report)), cases);
+      counts, as_xml(report.name), counts, properties, cases);
 }
 
 std::string render_campaign_annotations(const CampaignReport& report) {

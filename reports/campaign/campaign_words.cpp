@@ -239,11 +239,17 @@ std::string runs_phrase(const CampaignReport& report) {
 }
 
 // The kinds of faults that some run asked for, and that took effect in none.
+// The other goals of that area are about the schedule, or about where its faults hit. Their names are phrases.
+bool is_kind_of_fault(const TestGoal& goal) {
+  const bool is_id = goal.name.find(' ') == std::string::npos && goal.name != "episodes" && goal.name != "snapshots";
+  return goal.area == TestGoal::Area::fault && (is_id || goal.name.starts_with("action "));
+}
+
 std::set<std::string> untested_faults(const CampaignReport& report) {
   std::set<std::string> untested;
   for (const CampaignGoals& cell : report.tested) {
     for (const TestGoal& goal : cell.goals) {
-      if (goal.area == TestGoal::Area::fault && goal.is_shown()) untested.insert(goal.name);
+      if (is_kind_of_fault(goal) && goal.is_shown()) untested.insert(goal.name);
     }
   }
   // Simulated runs have no goals.

@@ -222,10 +222,10 @@ std::string SuiteReport::why_undecided() const {
   }
   // A run ends at its first finding, so a known one that most runs have leaves little tested.
   if (!are_tests_named && known_failures > 3 * passes)
-    return fmt::format("known findings ended {} of the tests' situations, and only {} passed", known_failures, passes);
+    return fmt::format("known findings ended {} of the tests' variants, and only {} passed", known_failures, passes);
   passes += known_failures;
   if (passes >= misses) return {};
-  return fmt::format("only {} of the tests' {} situations came about, and a pass needs half", passes, passes + misses);
+  return fmt::format("only {} of the tests' {} variants got a result, and a pass needs half", passes, passes + misses);
 }
 
 int SuiteReport::exit_code() const {

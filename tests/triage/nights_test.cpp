@@ -36,6 +36,8 @@ TEST(TestedPrograms, AreNamedOnceAndStayText) {
   report.cells = {{.target = "b"}, {.target = "a"}, {.target = "b"}, {.target = "c"}, {.target = "never-ran"}};
   report.versions = {{"a", "etcd 3.7.4"}, {"b", "mykv \x1b"}, {"c", "etcd 3.7.4"}, {"endpoints of a", "m1:2379"}};
   EXPECT_EQ(reports::tested_programs(report), "mykv \\x1b, etcd 3.7.4");
+  EXPECT_NE(render_campaign_junit(report).find(R"(<property name="system" value="mykv \x1b, etcd 3.7.4"/>)"),
+            std::string::npos);
 }
 
 }  // namespace

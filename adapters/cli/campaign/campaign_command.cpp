@@ -110,6 +110,7 @@ class CampaignVerb {
     if (!shard) return fail(shard.error(), console_);
     shard_ = std::move(shard).value();
     warn_of_expired_failures(matrix_, console_);
+    warn_of_misleading_names(matrix_, console_);
     const auto configs = check_runs(file, matrix_, console_);
     if (auto ready = configs ? prepare_deployments(configs.value()) : configs.error(); !ready)
       return fail(ready.error(), console_);

@@ -136,6 +136,7 @@ int hunt(campaign::Matrix matrix, const std::string& toml, const Settings& setti
   if (settings.given("parallel")) matrix.budget.parallel = settings.number("parallel");
   if (settings.flag("deterministic")) matrix.targets[matrix.hunt->target].options["deterministic"] = "true";
   warn_of_expired_failures(matrix, console);
+  warn_of_misleading_names(matrix, console);
   const auto shard = shard_in(settings);
   auto offer = shard ? offer_of(matrix, console) : shard.error();
   if (!offer) return fail(offer.error(), console);

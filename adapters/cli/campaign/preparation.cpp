@@ -6,8 +6,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
+#include <cctype>
 #include <cstdlib>
 #include <set>
+#include <span>
 
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
@@ -15,6 +19,7 @@
 #include "adapters/runner/run_plan.hpp"
 #include "adapters/runner/schedule_file.hpp"
 #include "history/base/phrases.hpp"
+#include "options/catalogue.hpp"
 #include "options/password.hpp"
 #include "run/configure.hpp"
 #include "sim/simulated.hpp"
@@ -115,6 +120,30 @@ void warn_of_expired_failures(const Matrix& matrix, Console& console) {
     if (known.until >= today) continue;
     console.note(fmt::format("warning: the known failure {} of target {} expired on {}, and counts as a failure again",
                              escape_controls(known.names()), known.scope.target, known.until));
+  }
+}
+
+void warn_of_misleading_names(const Matrix& matrix, Console& console) {
+  const auto names_no_system = [](const campaign::Options& options) {
+    const auto is_given = [&options](const char* option) { return options.contains(option); };
+    return std::ranges::none_of(std::array{"target", "system", "endpoints", "inventory", "compose"}, is_given);
+  };
+  std::set<std::size_t> with_raftd;
+  if (matrix.hunt && names_no_system(matrix.targets[matrix.hunt->target].options))
+    with_raftd.insert(matrix.hunt->target);
+  for (const RunSpec& run : matrix.runs) {
+    if (!matrix.simulated(run) && names_no_system(run.options)) with_raftd.insert(run.target);
+  }
+  for (const std::size_t target : with_raftd) {
+    std::string name = matrix.targets[target].name;
+    std::ranges::transform(name, name.begin(),
+                           [](unsigned char letter) { return static_cast<char>(std::tolower(letter)); });
+    for (const live::TargetFacts& other : std::span(target_facts).subspan(1)) {
+      if (name.find(other.name) == std::string::npos) continue;
+      console.note(
+          fmt::format("warning: targets.{} names no system, so it tests raftd; to test {}, add target = \"{}\"",
+                      matrix.targets[target].name, other.name, other.name));
+    }
   }
 }
 

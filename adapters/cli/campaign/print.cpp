@@ -18,7 +18,10 @@ void print_campaign(const CampaignReport& report, const std::filesystem::path& o
   if (!console.json()) {
     // A hunt's commands name its folder as from here, and so does the path of its page.
     const std::filesystem::path folder = report.hunt ? std::filesystem::path(from_here.folder) : out;
-    console.result(reports::campaign_for_terminal(from_here, (folder / "index.html").string(), console.style()));
+    std::error_code ignored;
+    const bool has_page = std::filesystem::exists(out / "index.html", ignored);  // The disk may be full.
+    const std::string page = has_page ? (folder / "index.html").string() : "";
+    console.result(reports::campaign_for_terminal(from_here, page, console.style()));
     return;
   }
   const CampaignCounts counts = campaign_counts(report);

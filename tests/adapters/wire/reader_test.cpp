@@ -374,17 +374,22 @@ TEST(Reader, UnreadableBytesSuspendTheRulesThatArgueFromAMissingMessage) {
 }
 
 TEST(Reader, UnreadableBytesAtTheClientPortMatterOnlyIfRaftMayUseIt) {
-  const auto problem_after_vote_at = [](std::optional<std::uint16_t> port) {
-    Cluster cluster(confirmed);
+  const auto is_noted_after_vote_at = [](std::optional<std::uint16_t> port) {
+    Cluster cluster;
     const std::string vote = "POST /vote HTTP/1.1\r\nContent-Length: 10\r\n\r\n{\"term\":2}";
-    if (port) cluster.reader->open_connection("n1", "n2", *port)(true, vote).delivered();
+    const std::string reply = "HTTP/1.1 200 OK\r\nContent-Length: 25\r\n\r\n{\"term\":2,\"granted\":true}";
+    if (port) {
+      const auto tap = cluster.reader->open_connection("n1", "n2", *port);
+      tap(true, vote).delivered();
+      tap(false, reply).delivered();
+    }
     cluster.reader->open_connection("n3", "n2", live::client_port_in_namespace)(true, "\x16\x03\x01\x02\x05\x01 hello")
         .delivered();
-    return cluster.reader->summary().problem;
+    return cluster.reader->summary().problem.find("TLS") != std::string::npos;
   };
-  EXPECT_EQ(problem_after_vote_at(80), "");
-  EXPECT_NE(problem_after_vote_at(live::client_port_in_namespace), "");
-  EXPECT_NE(problem_after_vote_at(std::nullopt), "");
+  EXPECT_FALSE(is_noted_after_vote_at(80));
+  EXPECT_TRUE(is_noted_after_vote_at(live::client_port_in_namespace));
+  EXPECT_TRUE(is_noted_after_vote_at(std::nullopt));
 }
 
 TEST(Reader, ADeposedLeaderMayStillSendWhatItsSuccessorGaveIt) {
