@@ -114,7 +114,7 @@ void Scenario::require_deletes() {
     if (stage.clients().can_delete()) return;
     stage.rule_out(stage.clients().are_programs()
                        ? R"(no key is deleted; if the client supports `delete`, add cold-keys = "delete" to [defaults])"
-                       : "no key is deleted; add `delete` to the client's requests");
+                       : "no key is deleted, which takes a description with `delete` among its requests");
   });
 }
 

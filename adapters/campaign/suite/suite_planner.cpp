@@ -63,9 +63,11 @@ void add_results(SuiteCase& one, const std::vector<composed::TestResult>& result
   }
 }
 
-// Finding that out takes hundreds of writes.
+// Finding that out takes hundreds of writes. The other variants of that test may lack something else, such as deletions.
 void share_lack_of_snapshots(const SuiteCase& played, SuiteCases& cases) {
-  if (played.lack.empty() || suite::find_test(played.test).value()->proves != suite::Basic::snapshots) return;
+  const bool needs_only_snapshots =
+      suite::find_test(played.test).value()->proves == suite::Basic::snapshots && played.variant == "plain";
+  if (played.lack.empty() || !needs_only_snapshots) return;
   for (SuiteCase& one : cases) {
     if (one.needs.snapshot && one.settings == played.settings && one.lack.empty() && one.incidents.empty())
       one.lack = played.lack;

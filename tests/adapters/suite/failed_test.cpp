@@ -140,6 +140,17 @@ TEST(Failed, AFailureThatIsNotReachedIsNoSuccessAndStaysAFailure) {
   EXPECT_TRUE(loop.last.prints("The failure is gone"));
 }
 
+TEST(SharedLack, OnlyALackOfSnapshotsRulesOutTheOtherTestsOfSnapshots) {
+  for (const auto& [skipped, state] :
+       {std::pair("plain", SuiteState::inapplicable), {"deletion+idle", SuiteState::passed}}) {
+    FakeSuite suite;
+    suite.play([variant = skipped](const ComposedEpisode& one) {
+      return one.test == "snapshot-install" && one.variant == variant ? Behaviour::is_skipped : Behaviour::passes;
+    });
+    EXPECT_EQ(suite.test("late-snapshot").state(), state) << skipped;
+  }
+}
+
 TEST(Failed, WhatDidNotApplyIsPlayedOnceItDoes) {
   AuthorsLoop loop;
   loop.offer.snapshot_lack = loop.offer.compaction_lack = "no snapshots";
