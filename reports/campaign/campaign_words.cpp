@@ -238,13 +238,13 @@ std::string runs_phrase(const CampaignReport& report) {
   return fmt::format("{}{}{}{}", done, counted(counts.runs, "run"), parts.empty() ? "" : ": ", fmt::join(parts, ", "));
 }
 
-// The kinds of faults that some run asked for, and that took effect in none.
-// The other goals of that area are about the schedule, or about where its faults hit. Their names are phrases.
+// The other goals of that area are about the schedule, or about where its faults hit.
 bool is_kind_of_fault(const TestGoal& goal) {
   const bool is_id = goal.name.find(' ') == std::string::npos && goal.name != "episodes" && goal.name != "snapshots";
   return goal.area == TestGoal::Area::fault && (is_id || goal.name.starts_with("action "));
 }
 
+// The kinds of faults that some run asked for, and that took effect in none.
 std::set<std::string> untested_faults(const CampaignReport& report) {
   std::set<std::string> untested;
   for (const CampaignGoals& cell : report.tested) {

@@ -19,7 +19,6 @@ Result<void> try_logins(const std::vector<runner::RunConfig>& configs);
 std::string digest_of_tested(const std::vector<runner::RunConfig>& configs);
 // Warns of each [[known]] table whose date has passed.
 void warn_of_expired_failures(const campaign::Matrix& matrix, Console& console);
-
 // A table such as `targets.etcd-new` tests raftd, unless it names a system.
 void warn_of_misleading_names(const campaign::Matrix& matrix, Console& console);
 // By --shard, or by the environment.
