@@ -165,7 +165,7 @@ Result<mapped::LaidOut> mapped::read_with_layout(std::span<const std::string> pa
   if (paths.size() != 1) return read_parts(paths, options, filter);
   const std::string& path = paths.front();
   if (is_etcd_directory(path)) {
-    auto report = read_etcd_directory(path, options);
+    auto report = read_etcd_directory(path, options, filter);
     if (!report) return report.error();
     return LaidOut{std::move(report).value(), {}};
   }

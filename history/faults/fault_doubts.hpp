@@ -11,7 +11,8 @@ namespace faultline {
 // Whether the note may be a fault or its end, because it is neither a SystemEvent nor a client's chore.
 bool may_concern_fault(const History& history, EventIndex note);
 
-// At most three phrases: about faults that never end, events that ended nothing, and events that are not understood.
+// At most four phrases: about faults that never end, events that ended nothing, events whose meaning is a guess, and
+// events that are not understood.
 std::vector<std::string> fault_doubts(const History& history);
 
 }  // namespace faultline

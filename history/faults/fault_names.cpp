@@ -16,6 +16,8 @@ struct NoteName {
   std::string f, verb, object;
   EventIndex first = 0, last = 0;
   bool describes_fault = false;  // One of its notes has a value as Faultline writes it.
+  bool reports_healing =
+      false;  // One has the value with which Jepsen's partitioner says that it has healed the network.
 };
 
 // Whether a word of the object is a usual one for a fault, as in partition-half.
@@ -58,6 +60,8 @@ class NamePairing {
       known->second.last = note;
       const Value& value = history.value(note);
       known->second.describes_fault |= !value.get("kind").is_null() || value.get("fault").is_map();
+      known->second.reports_healing |= mapped::is_word(value) && mapped::is_listed(" networkhealed fullyconnected ",
+                                                                                   mapped::squeezed(value.as_text()));
     }
     for (const auto& [f, name] : note_names_) {
       by_parts_[{name.verb, name.object}] = &name;
@@ -73,7 +77,10 @@ class NamePairing {
       if (mapped::is_listed(" bump strobe skew ", name.verb)) pair(name, {"reset"});
     }
     for (const auto& [f, name] : note_names_) {
-      if (name.verb == "stop" && stops_a_process(name)) pair(name, {"start"});
+      if (name.verb != "stop" || !stops_a_process(name)) continue;
+      const bool is_known = names_process(name.object) || meanings_.contains(find("start", name.object)->f);
+      pair(name, {"start"});
+      meanings_[f].is_guessed = !is_known || name.object.empty();
     }
     for (const auto& [f, name] : note_names_) {
       if (name.verb == "stop" && !begins_fault(name)) meanings_[f].ends.push_back(kind_of(name));
@@ -113,7 +120,7 @@ class NamePairing {
   // and ends without faults, so the order of the events decides where the words do not.
   [[nodiscard]] bool stops_a_process(const NoteName& stop) const {
     const NoteName* start = find("start", stop.object);
-    if (start == nullptr || start->describes_fault || names_fault(stop.object)) return false;
+    if (start == nullptr || start->describes_fault || stop.reports_healing || names_fault(stop.object)) return false;
     if (stop.object.empty()) return !meanings_.contains(stop.f) && stop.first < start->first && stop.last < start->last;
     return meanings_.contains(start->f) || names_process(stop.object) || stop.first < start->first;
   }
@@ -168,5 +175,16 @@ class NamePairing {
 }  // namespace
 
 std::map<std::string, FaultEventName> fault_event_names(const History& history) { return NamePairing(history).run(); }
+
+std::optional<std::string> composed_nemesis_name(const Value& f) {
+  if (!f.is_list() || f.as_list().empty()) return std::nullopt;
+  std::string name;
+  for (const Value& part : f.as_list()) {
+    const auto word = mapped::is_word(part) ? std::string(part.as_text()) : composed_nemesis_name(part);
+    if (!word) return std::nullopt;
+    name = name.empty() ? *word : *word + "-" + name;
+  }
+  return name;
+}
 
 }  // namespace faultline

@@ -108,6 +108,7 @@ class FaultNoteReader {
       const std::string& f = history_.functions()[history_.function(note)];
       if (const auto name = names.find(f); name != names.end()) {
         follow(note, name->second);
+        if (name->second.is_guessed) guessed_notes_.push_back(note);
       } else if (f == "heal-all") {
         heal_all(note);
       } else if (f == "mark") {
@@ -122,6 +123,8 @@ class FaultNoteReader {
   // After read(): the notes that ended nothing, and those whose names mean nothing here.
   [[nodiscard]] const std::vector<EventIndex>& idle_notes() const { return idle_notes_; }
   [[nodiscard]] const std::vector<EventIndex>& unknown_notes() const { return unknown_notes_; }
+  // The stops that were taken for faults only because they come before the starts.
+  [[nodiscard]] const std::vector<EventIndex>& guessed_notes() const { return guessed_notes_; }
 
  private:
   // The steps that await their completion, by decision: those of a schedule may overlap.
@@ -200,15 +203,15 @@ class FaultNoteReader {
     record->missed_by = Duration(note_number(extra.get("missed_by")));
   }
 
-  // A stop names its fault by the decision, or repeats what the start asked for or hit. One that names none ends every
-  // fault of its kind. Returns whether the note belongs to the end of a fault.
+  // A stop names its fault by the decision, or repeats what the start asked for or hit. One that names none, or all
+  // nodes, ends every fault of its kind. Returns whether the note belongs to the end of a fault.
   bool stop(EventIndex note, const std::string& kind) {
     OfKind& those = kinds_[kind];
     those.starting.erase(0);
     const std::uint64_t decision = decision_of(note);
     const auto named = std::ranges::find_if(those.in_force, [&, fault = fault_in(note)](const FaultRecord* one) {
       if (decision != 0 && one->decision != 0) return one->decision == decision;
-      return !fault.is_null() && (fault == one->asked || fault == one->resolved);
+      return !fault.is_null() && note_text(fault) != "all" && (fault == one->asked || fault == one->resolved);
     });
     const bool names_one = named != those.in_force.end();
     // The completion of a stop must not end a second fault of the same kind.
@@ -273,7 +276,7 @@ class FaultNoteReader {
   std::multimap<Value, FaultRecord*> healing_;  // ended by a heal-all that has not completed
   std::vector<FaultRecord*> open_marks_;
   EventIndex previous_ = none;  // the last note that follow() saw
-  std::vector<EventIndex> idle_notes_, unknown_notes_;
+  std::vector<EventIndex> idle_notes_, unknown_notes_, guessed_notes_;
 };
 
 // The first few names among the notes, each with its first place.
@@ -305,6 +308,7 @@ std::vector<std::string> fault_doubts(const History& history) {
   };
   add("when these faults ended; the program is told that they last to the end", endless);
   add("whether these nemesis events, which ended no fault, began one", reader.idle_notes());
+  add("whether these nemesis events began a fault, as their order suggests, or ended one", reader.guessed_notes());
   // Faultline names each of its faults start-KIND, and its other notes only tell what a test did or saw.
   const auto is_own = [](const std::string& f) { return f == "heal-all" || f == "episode"; };
   if (std::ranges::any_of(history.functions(), is_own)) return doubts;

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "edn.hpp"
+#include "faults/fault_names.hpp"
 #include "json/json.hpp"
 #include "mapping/events.hpp"
 #include "numbers.hpp"
@@ -139,11 +140,20 @@ class EventMap {
 
   bool take_function(const Value& value) {
     if (value.is_null()) return true;
-    const auto name = name_of(value);
-    if (!name) return refuse(raw_.at_f, fmt::format("expected a keyword as :f, found {}", shown(value)));
-    raw_.event.f = *name;
     raw_.has_f = true;
+    if (const auto name = name_of(value)) {
+      raw_.event.f = *name;
+      return true;
+    }
+    const auto composed = composed_nemesis_name(value);
+    if (!composed) return refuse_function(value);
+    raw_.event.f = *composed;
+    listed_f_ = value;
     return true;
+  }
+
+  bool refuse_function(const Value& value) {
+    return refuse(raw_.at_f, fmt::format("expected a keyword as :f, found {}", shown(value)));
   }
 
   bool finish() {
@@ -159,6 +169,7 @@ class EventMap {
       missing.emplace_back("result");
       return refuse(raw_.at, "expected an event with :type, found none", mapped::starting_advice({}, extras_, missing));
     }
+    if (!listed_f_.is_null() && !raw_.may_be_of_nemesis()) return refuse_function(listed_f_);
     raw_.has_value = seen_[static_cast<std::size_t>(Field::value)];
     if (!extras_.empty()) raw_.event.extra = Value::map(std::move(extras_));
     return true;
@@ -170,6 +181,7 @@ class EventMap {
   std::array<bool, field_names.size()> seen_{};  // by Field
   std::vector<Value::Entry> extras_;
   bool negative_time_ = false;
+  Value listed_f_;  // Only the nemesis may have one, and the process may come later in the map.
 };
 
 // The forms of a file, whatever lines they span. Knows the line and column of the window's start.

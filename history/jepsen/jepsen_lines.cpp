@@ -4,11 +4,15 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
+#include <cctype>
 #include <charconv>
 #include <variant>
 
 #include "bytes/byte_set.hpp"
 #include "edn.hpp"
+#include "faults/fault_names.hpp"
 #include "numbers.hpp"
 #include "readers.hpp"
 #include "words.hpp"
@@ -136,8 +140,19 @@ class EventLine {
     return true;
   }
 
+  bool composed_function() {
+    EdnParser parser(rest());
+    const auto list = parser.value();
+    const auto name = list ? composed_nemesis_name(*list) : std::nullopt;
+    if (!name) return false;
+    raw_.event.f = *name;
+    at_ += parser.at();
+    return true;
+  }
+
   bool function() {
     raw_.at_f = at_;
+    if (rest().starts_with('[') && raw_.may_be_of_nemesis() && composed_function()) return true;
     const std::string_view text = word();
     if (text.size() < 2 || text[0] != ':' || !is_edn_name(text.substr(1))) {
       return refuse(raw_.at_f, fmt::format("expected :f, found {}", found(line_.substr(raw_.at_f))));
@@ -249,17 +264,8 @@ std::optional<std::string_view> after_logger(std::string_view text, std::string_
   return std::nullopt;
 }
 
-}  // namespace
-
-std::optional<std::string_view> jepsen_log_content(std::string_view line) {
-  constexpr std::string_view level = "INFO";
-  if (!line.starts_with(level)) {  // the date comes first
-    if (line.empty() || line[0] < '0' || line[0] > '9') return std::nullopt;
-    const std::size_t info = line.find(level);
-    if (info == std::string_view::npos || blanks.find(line[info - 1]) == std::string_view::npos) return std::nullopt;
-    line.remove_prefix(info);
-  }
-  const auto rest = after_blanks(line.substr(level.size()));
+std::optional<std::string_view> content_after_level(std::string_view text) {
+  const auto rest = after_blanks(text);
   if (!rest) return std::nullopt;
   if (!rest->starts_with('[')) return after_logger(*rest, " - ");
   // [thread] logger: event, or, as a console shows it, [date] thread - logger event.
@@ -268,6 +274,26 @@ std::optional<std::string_view> jepsen_log_content(std::string_view line) {
   }
   const std::size_t logger = rest->find(" - jepsen.");
   return logger == std::string_view::npos ? std::nullopt : after_logger(rest->substr(logger + 3), " ");
+}
+
+// Whether a line that is not read has the type and the name of an event, as one in an unknown layout would.
+bool holds_an_event(std::string_view line) {
+  constexpr std::array<std::string_view, 3> types{"\t:invoke\t:", "\t:ok\t:", "\t:fail\t:"};
+  return std::ranges::any_of(types, [&](std::string_view type) { return line.find(type) != std::string_view::npos; });
+}
+
+}  // namespace
+
+// A date may come before the level, and so may whatever a CI server or docker compose puts before each line.
+std::optional<std::string_view> jepsen_log_content(std::string_view line) {
+  constexpr std::string_view level = "INFO";
+  constexpr int most_levels = 3;  // A prefix may have a level too.
+  std::size_t at = line.find(level);
+  for (int tried = 0; tried < most_levels && at != std::string_view::npos; ++tried, at = line.find(level, at + 1)) {
+    if (at > 0 && std::isalnum(static_cast<unsigned char>(line[at - 1])) != 0) continue;
+    if (const auto content = content_after_level(line.substr(at + level.size()))) return content;
+  }
+  return std::nullopt;
 }
 
 std::string_view table_separators(std::string_view line) {
@@ -294,7 +320,11 @@ Result<void> read_jepsen_log(ChunkReader& input, Recorder& recorder) {
     const InputLine line = next.value();
     if (line.number == 0) break;
     const auto content = jepsen_log_content(without_return(line.text));
-    if (!content) {
+    if (!content && holds_an_event(line.text)) {
+      recorder.remark("unread-events", fmt::format("lines that look like events, but are not those of Jepsen's logger, "
+                                                   "first line {}",
+                                                   line.number));
+    } else if (!content) {
       ++others;
     } else if (!starts_like_an_event(*content)) {
       ++remarks;

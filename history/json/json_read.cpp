@@ -8,6 +8,7 @@
 #include <limits>
 
 #include "bytes/input.hpp"
+#include "faults/fault_names.hpp"
 #include "json.hpp"
 #include "mapping/events.hpp"
 #include "numbers.hpp"
@@ -255,6 +256,7 @@ class LineParser {
       if (!take_field(raw, owned_name, std::move(*built), at, extras)) return false;
     }
     if (!at_end(*root)) return refuse(simdjson::TAPE_ERROR), false;
+    if (!listed_f_.is_null() && !raw.may_be_of_nemesis()) return refuse_function(listed_f_, raw.at_f);
     return finish(raw, std::move(extras));
   }
 
@@ -278,15 +280,7 @@ class LineParser {
         return true;
       case Field::type: return take_type(event, value, at);
       case Field::process: raw.at_process = at; return take_process(raw, value, at);
-      case Field::f:
-        raw.at_f = at;
-        if (!value.is_string()) {
-          refuse(at, fmt::format("expected f as a string, found {}", shown(value)),
-                 "name numbered operations as in --fields f.read=0,f.write=1");
-          return false;
-        }
-        event.f = value.as_text();
-        return true;
+      case Field::f: raw.at_f = at; return take_function(event, std::move(value), at);
       case Field::key:
         raw.at_key = at;
         event.key = std::move(value);
@@ -296,6 +290,24 @@ class LineParser {
         event.value = std::move(value);
         return true;
     }
+  }
+
+  bool take_function(Event& event, Value value, std::size_t at) {
+    if (value.is_string()) {
+      event.f = value.as_text();
+      return true;
+    }
+    const auto composed = composed_nemesis_name(value);
+    if (!composed) return refuse_function(value, at);
+    event.f = *composed;
+    listed_f_ = std::move(value);
+    return true;
+  }
+
+  bool refuse_function(const Value& value, std::size_t at) {
+    refuse(at, fmt::format("expected f as a string, found {}", shown(value)),
+           "name numbered operations as in --fields f.read=0,f.write=1");
+    return false;
   }
 
   bool take_index(RawEvent& raw, const Value& value) {
@@ -374,6 +386,7 @@ class LineParser {
   simdjson::error_code error_ = simdjson::SUCCESS;
   bool is_mapped_;
   std::array<bool, field_names.size()> seen_{};  // by Field
+  Value listed_f_;  // Only the nemesis may have one, and the process may come later in the object.
 };
 
 }  // namespace

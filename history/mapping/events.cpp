@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "faults/fault_names.hpp"
 #include "numbers.hpp"
 #include "shown.hpp"
 #include "vocabulary.hpp"
@@ -77,7 +78,8 @@ void map_note(Mapper& mapper, RawEvent& raw) {
   const Value* mapped_f = mapper.find(Role::f);
   const Value* mapped_value = mapper.find(Role::value);
   const bool has_own_value = mapped_value == nullptr || !raw.fields.get("value").is_null();
-  raw.event.f = word_of(mapped_f == nullptr ? raw.fields.get("f") : *mapped_f);
+  const Value& f = mapped_f == nullptr ? raw.fields.get("f") : *mapped_f;
+  raw.event.f = composed_nemesis_name(f).value_or(word_of(f));
   raw.event.value = has_own_value ? raw.fields.get("value") : *mapped_value;
   raw.has_f = true;
   raw.has_value = false;

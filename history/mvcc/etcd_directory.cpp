@@ -77,9 +77,25 @@ Result<std::vector<ReportEntry>> objects_in(const std::string& path, std::string
   return objects;
 }
 
+// Reports leave IsCreate out where it is false, but the oldest do not have that field at all.
+bool mentions_creations(const std::vector<ReportEntry>& watches) {
+  const auto has_field = [](const Value& event) { return event.get("IsCreate").is_boolean(); };
+  for (const ReportEntry& watch : watches) {
+    for (const Value& response : go_slice(watch.object.get("Responses"))) {
+      if (std::ranges::any_of(go_slice(response.get("Events")), has_field)) return true;
+    }
+  }
+  return false;
+}
+
+bool asks_for_keys_only(const Value& request) { return request.get("Range").get("KeysOnly") == Value(true); }
+
 class ReportConverter {
  public:
-  explicit ReportConverter(const std::vector<ReportEntry>& operations) {
+  // Without `reads_details`, keys-only ranges are left out, and only an IsCreate that is written counts.
+  ReportConverter(const std::vector<ReportEntry>& operations, const std::vector<ReportEntry>& watches,
+                  bool reads_details)
+      : reads_details_(reads_details), omits_updates_(reads_details && mentions_creations(watches)) {
     // A test records all its clients, on a store that is empty at revision 1. A report that starts later is a part.
     bool is_whole = false;
     for (const auto& [operation, source] : operations) {
@@ -104,7 +120,7 @@ class ReportConverter {
     extra_ = Value::map({{source_in_report, source}});
     const Value &input = operation.get("Input"), &output = operation.get("Output");
     const std::string type = go_text(input.get("Type"));
-    if (type == "range" && input.get("Range").get("KeysOnly") == Value(true)) return;
+    if (type == "range" && asks_for_keys_only(input) && !reads_details_) return;
     auto [f, asked, result] =
         type == "txn" ? transaction(input.get("Txn"), output.get("Txn")) : plain(type, input, output);
     if (const std::int64_t revision = go_number(output.get("Revision"));
@@ -146,6 +162,16 @@ class ReportConverter {
       asked = Value::map({{"stream", id}});
       began = arrived + 1;
     }
+  }
+
+  [[nodiscard]] std::vector<Remark> remarks() const {
+    std::vector<Remark> made;
+    const auto add_remark = [&made](std::uint64_t count, std::string_view what) {
+      if (count > 0) made.push_back({"unread-answers", count, fmt::format("{} ({})", what, count)});
+    };
+    add_remark(keys_only_steps_, "keys-only ranges within transactions");
+    add_remark(unmarked_puts_, "whether a watch event created or updated its key, as no event has IsCreate");
+    return made;
   }
 
   // At equal times invocations come first, so that the operations overlap.
@@ -199,6 +225,7 @@ class ReportConverter {
                    {"limit", go_number(range.get("Limit"))},
                    {"revision", go_number(range.get("Revision"))}};
     if (!go_text(range.get("End")).empty()) fields.emplace_back("end", range.get("End"));
+    if (range.get("KeysOnly") == Value(true)) fields.emplace_back("keys_only", true);
     return Value::map(std::move(fields));
   }
 
@@ -214,19 +241,24 @@ class ReportConverter {
     return fields;
   }
 
-  [[nodiscard]] Entries step_result(const Value& result) const {
+  [[nodiscard]] Entries step_result(const Value& result, bool is_keys_only = false) const {
     std::vector<Value> kvs;
-    for (const Value& kv : go_slice(result.get("KVs")))
-      kvs.push_back(Value::map(key_value(kv.get("Key"), kv, kv.get("ModRevision"))));
+    for (const Value& kv : go_slice(result.get("KVs"))) {
+      Entries fields = key_value(kv.get("Key"), kv, kv.get("ModRevision"));
+      if (is_keys_only) std::erase(fields, Value::Entry("value", ""));
+      kvs.push_back(Value::map(std::move(fields)));
+    }
     return {{"kvs", Value::list(std::move(kvs))},
             {"count", go_number(result.get("Count"))},
             {"deleted", go_number(result.get("Deleted"))}};
   }
 
-  [[nodiscard]] Value watch_event(const Value& event) const {
+  [[nodiscard]] Value watch_event(const Value& event) {
     const Value &key = event.get("Key"), &previous = event.get("PrevValue");
     Entries fields = key_value(key, event, event.get("Revision"));
-    if (event.get("IsCreate") == Value(false)) fields.emplace_back("update", true);
+    const bool is_unmarked = event.get("IsCreate").is_null() && event.get("Type") != Value("delete-operation");
+    if (is_unmarked && !omits_updates_) ++unmarked_puts_;
+    if (event.get("IsCreate") == Value(false) || (is_unmarked && omits_updates_)) fields.emplace_back("update", true);
     if (event.get("Type") == Value("delete-operation"))
       fields = {{"key", go_text(key)}, {"mod", go_number(event.get("Revision"))}, {"deleted", true}};
     if (event.get("IsCreate") == Value(true)) fields.emplace_back("create", go_number(event.get("Revision")));
@@ -236,7 +268,8 @@ class ReportConverter {
   }
 
   [[nodiscard]] Converted plain(const std::string& type, const Value& input, const Value& output) const {
-    if (type == "range") return {type, range_request(input.get("Range")), step_result(output.get("Range"))};
+    if (type == "range")
+      return {type, range_request(input.get("Range")), step_result(output.get("Range"), asks_for_keys_only(input))};
     if (type == "compact") return {type, Value::map({{"revision", go_number(input.get("Compact").get("Revision"))}})};
     if (type == "defragment") return {type, {}};
     if (type != "leaseGrant")
@@ -256,7 +289,7 @@ class ReportConverter {
   }
 
   // A range of keys without their values is left out.
-  [[nodiscard]] Converted transaction(const Value& request, const Value& response) const {
+  [[nodiscard]] Converted transaction(const Value& request, const Value& response) {
     std::vector<Value> conditions, results;
     for (const Value& condition : go_slice(request.get("Conditions"))) {
       const std::int64_t version = go_number(condition.get("ExpectedVersion"));
@@ -272,7 +305,10 @@ class ReportConverter {
       const auto given = go_slice(request.get(is_else ? "OperationsOnFailure" : "OperationsOnSuccess"));
       std::vector<Value> steps;
       for (std::size_t i = 0; i < given.size(); ++i) {
-        if (given[i].get("Range").get("KeysOnly") == Value(true)) continue;
+        if (asks_for_keys_only(given[i])) {
+          if (is_else == took_else && i < answers.size()) ++keys_only_steps_;
+          continue;
+        }
         steps.push_back(step_request(given[i]));
         if (is_else == took_else && i < answers.size()) results.push_back(Value::map(step_result(answers[i])));
       }
@@ -283,6 +319,8 @@ class ReportConverter {
             {{"succeeded", !took_else}, {"results", Value::list(std::move(results))}}};
   }
 
+  const bool reads_details_, omits_updates_;
+  std::uint64_t keys_only_steps_ = 0, unmarked_puts_ = 0;
   std::map<std::pair<Value, Value>, Value> leases_;  // by key and value
   std::vector<Event> events_;
   Value extra_;  // for the events of the entry that is being added
@@ -293,7 +331,8 @@ class ReportConverter {
 
 bool is_etcd_directory(const std::string& path) { return !report_files(path, "operations.json").empty(); }
 
-Result<ReadResult> read_etcd_directory(const std::string& path, const ReadOptions& options) {
+Result<ReadResult> read_etcd_directory(const std::string& path, const ReadOptions& options,
+                                       const InferenceFilter& filter) {
   const auto is_operation = [](const Value& object) {
     const std::int64_t client = go_number(object.get("ClientId"));
     return is_etcd_operation(object) && client >= 0 && client < (std::int64_t{1} << 30);
@@ -303,9 +342,10 @@ Result<ReadResult> read_etcd_directory(const std::string& path, const ReadOption
   const auto watches =
       objects_in(path, "watch.json", [](const Value& object) { return object.get("Request").is_map(); }, options);
   if (!watches) return watches.error();
-  ReportConverter converter(operations.value());
+  ReportConverter converter(operations.value(), watches.value(), !filter || filter(Inference::etcd_details));
   for (const auto& [operation, source] : operations.value()) converter.add_operation(operation, source);
   for (const auto& [watch, source] : watches.value()) converter.add_watch(watch, source);
+  std::vector<Remark> remarks = converter.remarks();
   auto history = std::move(converter).finish();
   if (!history)
     return Error::bad_input(fmt::format("{}: error: {}", path, history.error().message), history.error().remedy);
@@ -313,7 +353,7 @@ Result<ReadResult> read_etcd_directory(const std::string& path, const ReadOption
                     .format = Format::records,
                     .chosen = fmt::format("read as a report of etcd's robustness tests: {} requests, {} watches",
                                           operations.value().size(), watches.value().size()),
-                    .remarks = {}};
+                    .remarks = std::move(remarks)};
 }
 
 }  // namespace faultline

@@ -6,12 +6,15 @@
 
 #include <faultline/formats.hpp>
 
+#include "recording/inferences.hpp"
+
 namespace faultline {
 
 // The name of the extra field that says where an event is in the report, such as "client-7/operations.json:1".
 inline constexpr std::string_view source_in_report = "file:source";
 
 bool is_etcd_directory(const std::string& path);
-Result<ReadResult> read_etcd_directory(const std::string& path, const ReadOptions& options);
+Result<ReadResult> read_etcd_directory(const std::string& path, const ReadOptions& options,
+                                       const InferenceFilter& filter = {});
 
 }  // namespace faultline

@@ -274,6 +274,74 @@ std::optional<Doubt> wrapped_results(const History& history, const mapped::Mappi
   return std::nullopt;
 }
 
+namespace {
+
+// The first member of a map that has one of these names and is not nil; empty if there is none.
+std::string member_among(const Value& map, std::string_view names) {
+  for (const auto& [name, member] : map.is_map() ? map.as_map() : std::span<const Value::Entry>()) {
+    if (mapped::is_word(name) && !member.is_null() && mapped::is_listed(names, mapped::squeezed(name.as_text())))
+      return std::string(name.as_text());
+  }
+  return {};
+}
+
+// The members of the maps that the operations of a history carry.
+struct MapMembers {
+  std::string key, value, expected, replacement, result;
+  bool has_reads = false, has_plain_results = false;
+
+  // False if the operation names no key, or names it differently.
+  bool look_at(const History& history, OperationIndex o) {
+    const auto keep = [](std::string& member, const Value& map, std::string_view names) {
+      if (member.empty()) member = member_among(map, names);
+    };
+    const Value& asked = history.value(history.invoked(o));
+    const std::string its_key = member_among(asked, " key k id name path register ");
+    if (its_key.empty() || (!key.empty() && its_key != key)) return false;
+    key = its_key;
+    const std::string& f = history.functions()[history.operation_function(o)];
+    keep(value, asked, " value val v data ");
+    if (f == "cas") keep(expected, asked, " from old expect expected prev ");
+    if (f == "cas") keep(replacement, asked, " to new next value val v ");
+    if (!mapped::is_read(f)) return true;
+    has_reads = true;
+    if (history.outcome(o) != Outcome::ok) return true;
+    const Value& answer = history.value(history.completed(o));
+    keep(result, answer, " value val v data result ");
+    has_plain_results |= !answer.is_map() && !answer.is_null();
+    return true;
+  }
+};
+
+}  // namespace
+
+std::optional<Doubt> keys_in_values(const History& history, const mapped::Mapping& mapping) {
+  if (history.keys().size() > 1 || mapping.tells(mapped::Role::key)) return std::nullopt;
+  MapMembers members;
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    if (!history.packed(history.invoked(o)).empty() || !members.look_at(history, o)) return std::nullopt;
+  }
+  if (!members.has_reads) return std::nullopt;
+  const mapped::Entry* source = mapping.find(mapped::Role::value);
+  const std::string whole = source == nullptr ? "value" : source->path;
+  const auto path = [&](const std::string& member) { return mapped::quoted_word(whole + "." + member); };
+  std::string entries =
+      fmt::format("key={},value={}", path(members.key), path(members.value.empty() ? "NAME" : members.value));
+  if (!members.expected.empty() && !members.replacement.empty())
+    entries += fmt::format(",cas.expected={},cas.value={}", path(members.expected), path(members.replacement));
+  if (members.has_plain_results) {
+    entries += ",result=" + mapped::quoted_word(whole);
+  } else if (!members.result.empty() && members.result != members.value) {
+    entries += ",result=" + path(members.result);
+  }
+  const EventIndex first = history.invoked(0);
+  return Doubt{history.line(first),
+               fmt::format("expected the key of an operation beside its value, found it inside: {}",
+                           shown(history.value(first))),
+               fmt::format("read the file with {}; if it is about one object, with {}", mapping.advice(entries),
+                           mapping.advice("key=key"))};
+}
+
 bool is_flat_cas(std::string_view f, const Value& value) {
   return f == "cas" && value.is_list() && value.as_list().size() == 3;
 }

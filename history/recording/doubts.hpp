@@ -41,6 +41,9 @@ std::optional<Doubt> misplaced_field(const History& history, const mapped::Mappi
 // history was read with.
 std::optional<Doubt> wrapped_results(const History& history, const mapped::Mapping& mapping);
 
+// Operations without a key whose arguments are all maps that seem to hold one, even those of reads.
+std::optional<Doubt> keys_in_values(const History& history, const mapped::Mapping& mapping);
+
 // A cas of [key from to] among values that are [key value], and the mapping that reads such a history.
 bool is_flat_cas(std::string_view f, const Value& value);
 inline constexpr std::string_view flat_cas_mapping = "key=value.0,value=value.1,cas.expected=value.1,cas.value=value.2";

@@ -16,6 +16,11 @@ enum class Inference : std::uint8_t {
   invocations,      // Transactions are recorded by their completions alone.
   misplaced_field,  // Keys or values are in a field that is not read, so the file is refused.
   wrapped_results,  // Results are members of a map, so the file is refused.
+  // A program that reads a file through the library has no filter, and gets these two as they were recorded.
+  keys_in_values,  // Each value is a map that holds the key, so the file is refused.
+  final_reads,     // An operation such as final-read is a read.
+  // A report of etcd has keys-only ranges, and leaves out an IsCreate that is false. Up to 0.6.0 both went unread.
+  etcd_details,
 };
 
 // Whether an inference suits the model that will check the history. A reader asks only if the file has evidence for it.

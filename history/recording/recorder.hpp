@@ -45,6 +45,13 @@ struct RawEvent {
   std::size_t at_key = 0;
   std::size_t at_value = 0;
   std::size_t at_index = 0;
+
+  // A name other than `nemesis` is a client's, unless its event is an info.
+  [[nodiscard]] bool may_be_of_nemesis() const {
+    if (process_name.is_null()) return event.process == nemesis_process;
+    return event.type == EventType::info || process_name == Value::keyword("nemesis") ||
+           process_name == Value("nemesis");
+  }
 };
 
 class Clients;

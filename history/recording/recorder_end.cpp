@@ -12,6 +12,7 @@
 #include "recorder.hpp"
 #include "rewriting/copier.hpp"
 #include "rewriting/drains.hpp"
+#include "rewriting/final_reads.hpp"
 #include "rewriting/independent.hpp"
 #include "rewriting/keyless.hpp"
 #include "rewriting/order.hpp"
@@ -172,6 +173,8 @@ Result<void> Recorder::refuse_unmatched_paths(std::string_view file) {
 }
 
 Result<void> Recorder::settle_values(std::string_view file) {
+  if (filter_ && has_final_reads(history_) && filter_(Inference::final_reads))
+    take(with_plain_final_reads(history_), "final-reads");
   const bool lines_asserted = last_index_ >= 0 || options_.order != LineOrder::automatic;
   auto doubt = misplaced_field(history_, mapping_, unread_->names(),
                                {.keys = !options_.independent, .values = !names_value_, .times = !lines_asserted});
@@ -180,6 +183,10 @@ Result<void> Recorder::settle_values(std::string_view file) {
   if (!doubt && !options_.independent) {
     doubt = wrapped_results(history_, applied);
     if (doubt && !may_infer(Inference::wrapped_results)) doubt.reset();
+  }
+  if (!doubt && filter_ && !options_.independent) {
+    doubt = keys_in_values(history_, applied);
+    if (doubt && !filter_(Inference::keys_in_values)) doubt.reset();
   }
   if (doubt) {
     misplaced_ = in_line(file, doubt->line, doubt->text, doubt->remedy);
