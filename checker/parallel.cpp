@@ -62,4 +62,11 @@ void for_each_in_parallel(std::size_t count, unsigned threads, const std::functi
   if (exception) std::rethrow_exception(exception);
 }
 
+CheckOptions with_clock(CheckOptions options) {
+  if (!lacks_clock(options)) return options;
+  using Clock = std::chrono::steady_clock;
+  options.elapsed = [begun = Clock::now()] { return std::chrono::duration_cast<Duration>(Clock::now() - begun); };
+  return options;
+}
+
 }  // namespace faultline

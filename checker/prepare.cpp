@@ -14,21 +14,11 @@
 #include "history/recording/inferences.hpp"
 #include "input_error.hpp"
 #include "models/concrete.hpp"
-#include "models/set_answers.hpp"
+#include "models/custom.hpp"
 
 namespace faultline {
 
 namespace {
-
-// What a function of a model of one's own means when the model does not say: the common names mean the common things.
-FunctionSpec assumed_spec(std::string_view f) {
-  const bool writes = f == "write" || f == "put" || f == "append" || f == "cas";
-  return {.f = f,
-          .argument = writes ? Argument::restated : Argument::invoked,
-          .input = f == "cas" ? Shape::pair : Shape::anything,
-          .returns = true,
-          .reads = f == "read" || f == "get"};
-}
 
 constexpr OperationIndex polls_every = 1024;
 
@@ -90,6 +80,11 @@ std::string many(std::size_t count, std::string_view f) {
   return fmt::format("{} {}{} {}", count, escape_controls(f), ending, count == 1 ? "was" : "were");
 }
 
+const Value& no_elements() {
+  static const Value empty = Value::list(std::vector<Value>());
+  return empty;
+}
+
 const Value& null_value() {
   static const Value null;
   return null;
@@ -109,7 +104,7 @@ Result<Preparation> Preparation::make(const History& history, const ModelRules& 
     made.unfinished_ = stopped_by_memory;
     return made;
   }
-  made.has_set_answers_ = rules.catalogued && rules.model == Set::name && has_set_answers(history);
+  if (rules.catalogued && rules.model == Set::name) made.set_answers_ = SetAnswers(history);
   made.sort_by_key(budget);
   if (auto judged = made.judge_all(budget); !judged) return judged.error();
   if (!made.unfinished_.empty()) made.ends_.clear();
@@ -176,7 +171,7 @@ Result<void> Preparation::learn(FunctionId id, EventIndex invoked) {
     return input_error(*history_, invoked,
                        fmt::format("model {} does not support {}", rules_->model, escape_controls(f)));
   } else {
-    specs_[id] = assumed_spec(f);
+    specs_[id] = custom_function(*history_, id);
   }
   return {};
 }
@@ -218,6 +213,10 @@ Preparation::Meaning Preparation::meaning_of(OperationIndex o, const FunctionSpe
   const bool only_asked = spec.argument == Argument::asked || judges_answer(spec);
   if (spec.argument != Argument::nothing) meaning.input = asked.is_null() && !only_asked ? &answer : &asked;
   if (spec.returns && outcome == Outcome::ok) meaning.output = &answer;
+  // A set whose key is gone reads as nil, and has no elements.
+  if (spec.output == Shape::elements && meaning.output != nullptr && answer.is_null() &&
+      options_->nil_read == NilRead::value)
+    meaning.output = &no_elements();
   return meaning;
 }
 
@@ -284,7 +283,7 @@ Result<void> Preparation::hear(OperationIndex o, const FunctionSpec& spec) {
   if (answer.is_null()) return {};
   const Value& asked = history_->value(history_->invoked(o));
   if (answer == asked || judges_answer(spec)) return {};
-  if (has_set_answers_ && !set_answer(*history_, o).is_null()) return {};
+  if (!set_answers_.of(o).is_null()) return {};
   if (asked.is_null() && (spec.argument == Argument::invoked || spec.argument == Argument::restated)) return {};
   if (options_->returns == Returns::previous && spec.f == "cas" && !says_done(answer)) return hear_replaced(o);
   const bool full = spec.answer == Answer::room && is_full(answer);
@@ -335,7 +334,7 @@ Call Preparation::call_of(OperationIndex o, const Meaning& meaning, const Functi
             .output = meaning.output == nullptr ? Value() : *meaning.output,
             .result_known = !meaning.open,
             .failed = meaning.failed};
-  if (has_set_answers_ && !spec.returns) call.output = set_answer(*history_, o);
+  if (set_answers_.exist() && !spec.returns) call.output = set_answers_.of(o);
   const bool usual =
       spec.sense == Sense::plain && spec.answer != Answer::room && !judges_answer(spec) && !mortal_ && !by_keys(spec);
   return usual ? call : spelled_out(std::move(call), o, spec);

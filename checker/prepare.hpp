@@ -16,6 +16,7 @@
 #include <faultline/checker.hpp>
 #include <faultline/models.hpp>
 
+#include "models/set_answers.hpp"
 #include "problem.hpp"
 
 namespace faultline {
@@ -64,6 +65,7 @@ class Preparation {
   // Whether its first result names the version of the object it saw.
   [[nodiscard]] bool names_versions(std::size_t key) const;
 
+  [[nodiscard]] bool has_set_answers() const { return set_answers_.exist(); }
   [[nodiscard]] std::size_t failed() const { return failed_; }  // dropped, certainly no effect
   [[nodiscard]] std::size_t open() const { return open_; }      // info or never completed
   [[nodiscard]] const std::vector<std::string>& ignored() const { return ignored_; }
@@ -117,7 +119,7 @@ class Preparation {
   std::size_t dropped_open_ = 0;
   std::size_t dropped_nil_ = 0;
   std::vector<Answers> answers_;  // by FunctionId
-  bool has_set_answers_ = false;
+  SetAnswers set_answers_;
   bool mortal_ = false;  // some keys were put with a time to live
   std::vector<std::string> ignored_;
   std::string unfinished_;

@@ -189,7 +189,6 @@ class RecordingHints {
   }
 
   [[nodiscard]] std::string initial() const {
-    constexpr std::size_t longest_option = 200;
     if (is_of_live_run(history_)) return {};
     // An initial value could explain a lost update away, but nothing suggests one there.
     if (!options_.initial.is_null() || anomaly_.name == "lost-write" || anomaly_.name == "divergence") return {};
@@ -198,13 +197,8 @@ class RecordingHints {
       CheckOptions named = options_;
       named.initial = value;
       if (value.is_null() || !is_valid_otherwise(history_, model_, named)) continue;
-      const std::string json = to_json(value);
-      const bool is_typable = json.size() <= longest_option && json.find('\'') == std::string::npos;
-      return fmt::format("If {} was there before the test, pass --initial{}: then the history passes.",
-                         clip(value.to_string(), 60),
-                         value.is_integer() ? " " + json
-                         : is_typable       ? " '" + json + "'"
-                                            : "");
+      return fmt::format("If {} was there before the test, pass {}: then the history passes.",
+                         clip(value.to_string(), 60), initial_option(value));
     }
     return {};
   }
@@ -217,6 +211,14 @@ class RecordingHints {
 };
 
 }  // namespace
+
+std::string initial_option(const Value& value) {
+  constexpr std::size_t longest = 200;
+  const std::string json = to_json(value);
+  if (value.is_integer()) return "--initial " + json;
+  const bool is_typable = json.size() <= longest && json.find('\'') == std::string::npos;
+  return is_typable ? "--initial '" + json + "'" : "--initial with that value as JSON";
+}
 
 void add_recording_hint(const History& history, const CheckOptions& options, Verdict& verdict) {
   // A hint needs a few copies of the history.

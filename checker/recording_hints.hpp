@@ -12,4 +12,7 @@ namespace faultline {
 // Appends at most one hint to the verdict's reason. REQUIRES: the verdict is invalid, and of this history and options.
 void add_recording_hint(const History& history, const CheckOptions& options, Verdict& verdict);
 
+// The option that names this initial value, ready for a shell.
+std::string initial_option(const Value& value);
+
 }  // namespace faultline

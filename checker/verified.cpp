@@ -4,6 +4,9 @@
 
 #include <algorithm>
 
+#include "models/custom.hpp"
+#include "models/plain.hpp"
+#include "parallel.hpp"
 #include "proof/given_model.hpp"
 
 namespace faultline {
@@ -28,6 +31,13 @@ std::optional<Certificate> certificate_of_verdict(const History& history, std::s
   return make_certificate(history, model, options, verdict.kind, std::move(proofs));
 }
 
+Result<Verification> verify_by_its_model(const History& history, const Verdict& verdict, const CheckOptions& options,
+                                         const GivenModel* given, const VerifyOptions& limits) {
+  if (given != nullptr) return verify_with(*given, history, verdict, options, limits);
+  if (verdict.custom_model) return verify_custom(history, verdict, options, limits);
+  return verify(history, verdict, options, limits);
+}
+
 Result<void> confirm_verdict(const History& history, const CheckOptions& options, const GivenModel* given,
                              VerifiedVerdict& checked) {
   Verdict& verdict = checked.verdict;
@@ -39,8 +49,7 @@ Result<void> confirm_verdict(const History& history, const CheckOptions& options
     return (options.cancelled && options.cancelled()) || (options.elapsed && options.elapsed() >= options.time_limit);
   };
   const VerifyOptions limits{.max_steps = steps, .stop = stop};
-  const auto verification = given != nullptr ? verify_with(*given, history, verdict, options, limits)
-                                             : verify(history, verdict, options, limits);
+  const auto verification = verify_by_its_model(history, verdict, options, given, limits);
   if (!verification) return verification.error();
   const std::string& reason = verification.value().reason;
   switch (verification.value().outcome) {
@@ -64,17 +73,27 @@ Result<void> confirm_verdict(const History& history, const CheckOptions& options
   return {};
 }
 
-// `given` is the model if its name cannot make it, or null.
-Result<VerifiedVerdict> check_then_verify(const History& history, std::string_view model, const GivenModel* given,
-                                          CheckOptions options, bool wants_certificate,
-                                          const std::function<void(const Verdict&)>& before_verifying) {
+void warn_of_unjudged_answers(VerifiedVerdict& checked) {
+  const std::string mark = fmt::format(": {}", answers_not_judged);
+  for (const std::string& remark : checked.verdict.ignored) {
+    const std::size_t at = remark.find(mark);
+    if (at == std::string::npos) continue;
+    checked.warnings.push_back(remark);
+    checked.verdict.unchecked.push_back(remark.substr(0, at) + remark.substr(at + mark.size()));
+  }
+}
+
+// `given` is the model that verifies if neither its name nor the verdict can make it, or null.
+Result<VerifiedVerdict> check_then_verify(const History& history, std::string_view model,
+                                          const std::function<Result<Verdict>(const CheckOptions&)>& search,
+                                          const GivenModel* given, CheckOptions options, bool wants_certificate,
+                                          const std::function<void(const Verdict&)>& before_verifying = {}) {
+  options = with_clock(std::move(options));
   options.certify = options.explain = true;  // without an order or a core there is nothing to verify
-  auto verdict = given != nullptr ? check_with(*given, history, options) : check(history, model, options);
+  auto verdict = search(options);
   if (!verdict) return verdict.error();
   VerifiedVerdict checked{.verdict = std::move(verdict).value()};
-  for (const std::string& remark : checked.verdict.ignored) {
-    if (remark.find(answers_not_judged) != std::string::npos) checked.warnings.push_back(remark);
-  }
+  warn_of_unjudged_answers(checked);
   if (before_verifying && checked.verdict.kind != VerdictKind::unknown) before_verifying(checked.verdict);
   if (auto confirmed = confirm_verdict(history, options, given, checked); !confirmed) return confirmed.error();
   if (wants_certificate) {
@@ -89,13 +108,29 @@ Result<VerifiedVerdict> check_then_verify(const History& history, std::string_vi
 
 Result<VerifiedVerdict> check_and_verify(const History& history, std::string_view model, CheckOptions options,
                                          bool wants_certificate) {
-  return check_then_verify(history, model, nullptr, std::move(options), wants_certificate, {});
+  const auto search = [&](const CheckOptions& given) { return check(history, model, given); };
+  return check_then_verify(history, model, search, nullptr, std::move(options), wants_certificate);
+}
+
+Result<VerifiedVerdict> check_and_verify(const History& history, const AnyModel& model, CheckOptions options,
+                                         bool wants_certificate) {
+  if (const auto* plain_model = std::get_if<PlainModel>(&model))
+    return check_and_verify_with({.model = *plain_model}, history, std::move(options), wants_certificate, {});
+  return check_and_verify(history, kind_of(model), options_of(model, std::move(options)), wants_certificate);
+}
+
+Result<VerifiedVerdict> check_and_verify(const History& history, const CustomModel& model, CheckOptions options,
+                                         bool wants_certificate) {
+  const auto search = [&](const CheckOptions& given) { return detail::check_model(history, model, given); };
+  return check_then_verify(history, model.name, search, nullptr, std::move(options), wants_certificate);
 }
 
 Result<VerifiedVerdict> check_and_verify_with(const GivenModel& model, const History& history, CheckOptions options,
                                               bool wants_certificate,
                                               const std::function<void(const Verdict&)>& before_verifying) {
-  return check_then_verify(history, model.model.name, &model, std::move(options), wants_certificate, before_verifying);
+  const auto search = [&](const CheckOptions& given) { return check_with(model, history, given); };
+  return check_then_verify(history, model.model.name, search, &model, std::move(options), wants_certificate,
+                           before_verifying);
 }
 
 }  // namespace faultline

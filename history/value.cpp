@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <atomic>
 #include <bit>
+#include <charconv>
 #include <cstring>
 #include <limits>
 #include <memory>
@@ -142,6 +143,23 @@ bool Value::is_pair() const noexcept { return kind_ == Kind::list && bits_.node-
 bool Value::as_boolean() const {
   FL_ASSERT(is_boolean());
   return bits_.boolean;
+}
+
+Value::Value(unsigned long long i)
+    : Value(std::in_range<std::int64_t>(i) ? Value(static_cast<std::int64_t>(i))
+                                           : tagged("bigint", string(std::to_string(i)))) {}
+
+std::uint64_t Value::as_unsigned() const {
+  if (is_integer()) {
+    FL_ASSERT(bits_.integer >= 0);
+    return static_cast<std::uint64_t>(bits_.integer);
+  }
+  FL_ASSERT(tag() == "bigint");
+  const std::string_view digits = tagged_value().as_text();
+  std::uint64_t number = 0;
+  const std::errc error = std::from_chars(digits.data(), digits.data() + digits.size(), number).ec;
+  FL_ASSERT(error == std::errc());
+  return number;
 }
 
 std::int64_t Value::as_integer() const {

@@ -34,8 +34,15 @@ constexpr std::size_t max_fault_kinds = 50;
 
 bool is_invalid(const ReportInput& input) { return input.verdict && input.verdict->kind == VerdictKind::invalid; }
 bool is_wrong(const ReportInput& input) { return is_invalid(input) || (input.verdict && !input.observed.empty()); }
+// Empty for a model of the user's own, whose name means nothing here.
+std::string_view built_in_model(const ReportInput& input) {
+  return input.verdict && !input.verdict->custom_model ? input.verdict->model : std::string_view();
+}
 // Of a simulated system that is judged by its invariants alone.
-bool has_no_clients(const ReportInput& input) { return input.verdict && input.verdict->model == "none"; }
+bool has_no_clients(const ReportInput& input) { return built_in_model(input) == "none"; }
+bool is_of_library(const ReportInput& input) {
+  return input.test_command || (input.verdict && input.verdict->custom_model);
+}
 
 std::string capitalised(std::string text) {
   if (!text.empty() && text[0] >= 'a' && text[0] <= 'z') text[0] = static_cast<char>(text[0] - 'a' + 'A');
@@ -48,9 +55,11 @@ std::string stop_text(const ReportInput& input) {
   for (const KeyVerdict& key : input.verdict->by_key) {
     if (key.kind == VerdictKind::unknown && reason.empty()) reason = key.reason;
   }
-  const auto at_limit = [](std::string_view name, const std::string& amount, std::string_view option) {
-    return fmt::format("The search stopped at the {} limit ({}raise it with --{})", name,
-                       amount.empty() ? "" : amount + "; ", option);
+  const auto at_limit = [&](std::string_view name, const std::string& amount, std::string_view option) {
+    const std::string remedy =
+        is_of_library(input) ? fmt::format("CheckOptions::{}_limit", name) : fmt::format("it with --{}", option);
+    return fmt::format("The search stopped at the {} limit ({}raise {})", name, amount.empty() ? "" : amount + "; ",
+                       remedy);
   };
   // The --time-limit of a run is that of its workload.
   const char* const time_option = input.run && !input.run->exact_repeat ? "check-time-limit" : "time-limit";
@@ -141,10 +150,11 @@ std::string promise(const ReportInput& input, bool is_kept) {
   if (input.verdict->mvcc && !is_kept) return "Guarantee violated";
   if (input.verdict->mvcc)
     return watch_events(*input.verdict) > 0 ? "Revisions and watches are consistent" : "Revisions are consistent";
-  if (input.verdict->model == "unique-ids" && is_kept) return "All ids are unique";
-  if (input.verdict->model == "consensus") return is_kept ? "All agree" : "No agreement";
-  if (input.verdict->model == "atomic-commit") return is_kept ? "All or nothing" : "Not atomic";
-  if (input.verdict->model.starts_with("bank-total")) return is_kept ? "The accounts add up" : "The accounts are wrong";
+  if (built_in_model(input) == "unique-ids" && is_kept) return "All ids are unique";
+  if (built_in_model(input) == "consensus") return is_kept ? "All agree" : "No agreement";
+  if (built_in_model(input) == "atomic-commit") return is_kept ? "All or nothing" : "Not atomic";
+  if (built_in_model(input).starts_with("bank-total"))
+    return is_kept ? "The accounts add up" : "The accounts are wrong";
   std::string words = isolation_of(input) != nullptr
                           ? isolation_of(input)->asked
                           : std::string(consistency_words(input.verdict->consistency ? input.verdict->consistency->asked
@@ -262,7 +272,7 @@ std::string history_words(const ReportInput& input) {
 
 std::string consistency_claim(const ReportInput& input) {
   std::string words = promise(input, true);
-  const std::string& model = input.verdict->model;
+  const std::string_view model = built_in_model(input);
   if (input.verdict->mvcc || model.starts_with("bank-total") || model == "unique-ids") return words;
   if (model == "log") return "Each key is a consistent log";
   words[0] = static_cast<char>(words[0] - 'A' + 'a');
@@ -416,8 +426,20 @@ std::string from_anywhere(const ReportInput& input, std::string_view file) {
 
 std::string run_folder(const ReportInput& input) { return input.run ? from_anywhere(input, input.run->directory) : ""; }
 
+std::vector<Qualification> qualifications(const ReportInput& input) {
+  std::vector<Qualification> list;
+  for (const std::string& text : input.rewritings) list.push_back({"input", text});
+  for (const std::string& text : input.unchecked) list.push_back({"not checked", text});
+  if (!input.verdict || input.verdict->kind != VerdictKind::valid) return list;
+  for (const std::string& text : input.verdict->unchecked) list.push_back({"not checked", text});
+  return list;
+}
+
 std::vector<Command> commands(const ReportInput& input) {
   std::vector<Command> list;
+  if (!input.test_command.value_or("").empty())
+    list.push_back({spoken(*input.test_command), "runs the test again: its threads may interleave differently"});
+  if (is_of_library(input)) return list;
   const auto on = [&input](std::string_view verb, const std::string& file) {
     return fmt::format("{} {} {}", input.program, verb, shell_quoted(from_anywhere(input, file)));
   };

@@ -114,9 +114,18 @@ struct Command {
   std::string line;  // ready for a POSIX shell
   std::string note;  // "exit 1", "same schedule only"
 };
-// Repeat the run, check the counterexample, verify the certificate: those that make sense here, best first. Never
-// empty.
+// Repeat the run, check the counterexample, verify the certificate: those that make sense here, best first. Empty
+// only for a check through the library, whose model and history no command has.
 std::vector<Command> commands(const ReportInput& input);
+
+// Something that a reader has to know to weigh the verdict.
+struct Qualification {
+  std::string_view label;  // "input" or "not checked"
+  std::string text;
+  [[nodiscard]] std::string line() const { return std::string(label) + ": " + text; }
+};
+// How the input was read, and what was not checked. Every format shows exactly these.
+std::vector<Qualification> qualifications(const ReportInput& input);
 
 // The finding that a running cluster went back to older data, or null.
 const Finding* rollback_in(const ReportInput& input);

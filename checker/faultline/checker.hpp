@@ -1,7 +1,8 @@
 // The checker's front door: is this history linearizable, per key, for this model?
 //
-// Pure and deterministic: time and cancellation are handed in. Threads are used only when options.threads > 1, in one file, and never
-// change the result. See verdict.hpp for what comes back, certificate.hpp for how to make somebody else believe it.
+// Pure and deterministic: time and cancellation are handed in, and a clock is read only for a time limit that comes
+// without one. Threads are used only when options.threads > 1, in one file, and never change the result. See
+// verdict.hpp for what comes back, certificate.hpp for how to make somebody else believe it.
 #pragma once
 
 #include <functional>
@@ -10,6 +11,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <type_traits>
 
 #include <faultline/history.hpp>
 #include <faultline/models.hpp>
@@ -37,9 +39,9 @@ struct CheckOptions {
   unsigned threads = 1;
   Duration time_limit = Duration::max();
   std::uint64_t memory_limit = UINT64_MAX;  // bytes the engines may hold at once
-  std::function<Duration()>
-      elapsed;                      // since the caller's budget began; needed for a time limit; called from any thread
-  std::function<bool()> cancelled;  // polled as often as the clock
+  // The time since the caller's budget began; called from any thread. Empty: `time_limit` counts from the call.
+  std::function<Duration()> elapsed;
+  std::function<bool()> cancelled;                     // polled as often as the clock
   std::function<void(const CheckProgress&)> progress;  // from the calling thread, at most some times a second
   bool stop_at_first = false;                          // leave further keys unknown once one is invalid
   bool certify = false;                                // keep the legal order of every valid key
@@ -75,21 +77,55 @@ struct CustomModel {
 };
 Result<Verdict> check(const History& history, const CustomModel& model, const CheckOptions& options = {});
 
+namespace detail {
+
+template <class Member, class Class>
+Class* class_of(Member Class::*);
+template <class M, class... Kinds>
+constexpr bool is_one_of(const std::variant<Kinds...>* /*kinds*/) {
+  return (std::is_same_v<M, Kinds> || ...);
+}
+
+// A class that derives from a model of the catalogue is that model only as long as it keeps its rules.
+template <class M>
+concept DeclaresRules =
+    std::is_same_v<decltype(class_of(&M::step)), M*> || std::is_same_v<decltype(class_of(&M::init)), M*>;
+template <class M>
+concept OfCatalogue =
+    is_one_of<M>(static_cast<const AnyModel*>(nullptr)) || (std::is_constructible_v<AnyModel, M> && !DeclaresRules<M>);
+
+// An AnyModel or a CustomModel, with a copy of the model.
+template <Model M>
+auto erased(const M& model) {
+  if constexpr (OfCatalogue<M>) {
+    return AnyModel(model);
+  } else {
+    const auto kept = std::make_shared<const M>(model);
+    CustomModel custom;
+    custom.make_space = [kept] { return std::make_unique<ModelSpace<M>>(*kept); };
+    if constexpr (Accepting<M>) custom.accepts = [kept](std::string_view f) { return kept->accepts(f); };
+    if constexpr (requires { std::string(model.name); }) {
+      custom.name = std::string(model.name);
+    } else if constexpr (requires { std::string(model.name()); }) {
+      custom.name = std::string(model.name());
+    }
+    return custom;
+  }
+}
+
+Result<Verdict> check_model(const History& history, const AnyModel& model, const CheckOptions& options);
+Result<Verdict> check_model(const History& history, const CustomModel& model, const CheckOptions& options);
+
+}  // namespace detail
+
 // Judges with any model, of the catalogue or one's own; bad input is unknown, with the error as reason.
 template <Model M>
 Verdict check_linearizable(const M& model, const History& history, const CheckOptions& options = {}) {
-  const auto judge = [&]() -> Result<Verdict> {
-    if constexpr (std::is_constructible_v<AnyModel, M>) {
-      return check(history, AnyModel(model), options);
-    } else {
-      CustomModel custom{.make_space = [&model] { return std::make_unique<ModelSpace<M>>(model); }};
-      if constexpr (detail::Accepting<M>) custom.accepts = [&model](std::string_view f) { return model.accepts(f); };
-      return check(history, custom, options);
-    }
-  };
-  auto verdict = judge();
+  auto verdict = detail::check_model(history, detail::erased(model), options);
   if (verdict) return std::move(verdict).value();
-  return Verdict{.kind = VerdictKind::unknown, .reason = verdict.error().to_string()};
+  Verdict refused_input;
+  refused_input.reason = verdict.error().to_string();
+  return refused_input;
 }
 
 }  // namespace faultline

@@ -14,6 +14,7 @@
 
 #include <faultline/assert.hpp>
 #include <faultline/model.hpp>
+#include <faultline/text.hpp>
 
 namespace faultline {
 
@@ -89,13 +90,28 @@ concept Weighing = requires(const M& m, const typename M::State& s) {
 
 template <class M>
 std::string describe(const M& model, const typename M::State& state) {
-  if constexpr (Describing<M>) return model.describe(state);
-  return "?";
+  if constexpr (Describing<M>) {
+    return model.describe(state);
+  } else if constexpr (std::convertible_to<const typename M::State&, Value>) {
+    const Value value = state;
+    return value.to_string();
+  } else if constexpr (requires { std::vector<Value>{}.emplace_back(Value(*state.begin())); }) {
+    std::vector<Value> elements;
+    for (const auto& element : state) elements.emplace_back(element);
+    return Value::list(std::move(elements)).to_string();
+  } else {
+    return "?";
+  }
 }
 template <class M>
 std::string explain(const M& model, const typename M::State& state, const Call& call) {
   if constexpr (Explaining<M>) return model.explain(state, call);
-  return model.step(state, call) ? "" : "the model refuses it";
+  if (model.step(state, call)) return "";
+  constexpr std::size_t longest = 200;
+  const std::string shown_state = clip(detail::describe(model, state), longest);
+  const std::string where = shown_state == "?" ? "" : " in the state " + shown_state;
+  if (!call.result_known) return "is refused by the model" + where;
+  return "returned " + clip(call.output.to_string(), longest) + ", which the model refuses" + where;
 }
 
 }  // namespace detail

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -96,6 +97,8 @@ struct Exercised {
   std::uint64_t count = 0;
 };
 
+struct CustomModel;
+
 struct Verdict {
   VerdictKind kind = VerdictKind::unknown;
   std::string model;
@@ -116,6 +119,10 @@ struct Verdict {
   std::optional<std::vector<std::string>> still_holds = {};  // what weaker_levels() said, if somebody has asked
   std::optional<MvccProof> mvcc = {};
   std::vector<Exercised> counters = {};
+  // What a pass does not cover, one clause each: "3 writes were answered 7". Every report shows them beside it.
+  std::vector<std::string> unchecked = {};
+  // Set if the model is not of the catalogue. `model` is then only a label, whatever the catalogue calls by that name.
+  std::shared_ptr<const CustomModel> custom_model = {};
 };
 
 }  // namespace faultline

@@ -22,5 +22,25 @@ struct VerifiedVerdict {
 // rejects the verdict, which is a defect of the checker.
 Result<VerifiedVerdict> check_and_verify(const History& history, std::string_view model, CheckOptions options,
                                          bool wants_certificate = false);
+// The same with a model as an object, which also says how the object begins.
+Result<VerifiedVerdict> check_and_verify(const History& history, const AnyModel& model, CheckOptions options,
+                                         bool wants_certificate = false);
+Result<VerifiedVerdict> check_and_verify(const History& history, const CustomModel& model, CheckOptions options,
+                                         bool wants_certificate = false);
+template <Model M>
+Result<VerifiedVerdict> check_and_verify(const History& history, const M& model, CheckOptions options = {},
+                                         bool wants_certificate = false) {
+  return check_and_verify(history, detail::erased(model), std::move(options), wants_certificate);
+}
+
+// As verify() of certificate.hpp. A certificate holds only the name of a model of one's own, so the model is given.
+Result<Verification> verify(const CustomModel& model, const History& history, const Certificate& certificate,
+                            const VerifyOptions& options = {});
+template <Model M>
+  requires(!detail::OfCatalogue<M>)
+Result<Verification> verify(const M& model, const History& history, const Certificate& certificate,
+                            const VerifyOptions& options = {}) {
+  return verify(detail::erased(model), history, certificate, options);
+}
 
 }  // namespace faultline

@@ -159,6 +159,10 @@ Result<Verdict> verdict_of(const History& history, const CheckOptions& options) 
   const Duration decided = elapsed();
   verdict.counters = counters_of(log);
   std::ranges::move(counters_of_range_forms(all), std::back_inserter(verdict.counters));
+  if (all.unresolved_ranges > 0) {
+    verdict.unchecked.push_back(
+        fmt::format("keys-only ranges that several indeterminate puts can explain ({})", all.unresolved_ranges));
+  }
   verdict.mvcc.emplace();
   if (!log.violations.empty()) {
     verdict.kind = VerdictKind::invalid;

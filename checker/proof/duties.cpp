@@ -7,7 +7,6 @@
 
 #include "digest.hpp"
 #include "models/plain.hpp"
-#include "models/set_answers.hpp"
 
 namespace faultline {
 
@@ -30,7 +29,7 @@ std::optional<std::int64_t> lifetime(const Value& ttl) {
 Duties::Duties(const History& history, const Certificate& certificate, std::span<const FunctionSpec> functions)
     : history_(history),
       certificate_(certificate),
-      has_set_answers_(certificate.model == "set" && has_set_answers(history)) {
+      set_answers_(certificate.model == "set" ? SetAnswers(history) : SetAnswers()) {
   for (const std::string& f : history.functions()) specs_.push_back(find_function(functions, f));
   for (OperationIndex o = 0; certificate.model == "kv" && o < history.operation_count(); ++o) {
     mortal_ = mortal_ || !history.operation_extra(o, "ttl").is_null();
@@ -52,7 +51,8 @@ std::optional<std::string> Duties::objection() const {
     if (history_.outcome(o) != Outcome::ok) continue;
     if (was_denied(o)) return fmt::format("the {} answered that it was not done", name(o));
     const bool any_result = known->reads && answer(o).is_null() && certificate_.nil_read == NilRead::unknown;
-    if (known->returns && !any_result && !fits(known->output, answer(o))) {
+    const bool is_empty_set = known->output == Shape::elements && answer(o).is_null();
+    if (known->returns && !any_result && !is_empty_set && !fits(known->output, answer(o))) {
       return fmt::format("the {} has a result that {} never gives", name(o), certificate_.model);
     }
     const Value& asked = history_.value(history_.invoked(o));
@@ -123,7 +123,7 @@ bool Duties::tells_full(OperationIndex operation) const {
 bool Duties::was_denied(OperationIndex operation) const {
   const FunctionSpec& known = *spec(operation);
   if (known.returns || tells_replaced(operation)) return false;
-  if (has_set_answers_ && !set_answer(history_, operation).is_null()) return false;
+  if (!set_answers_.of(operation).is_null()) return false;
   if (tells_full(operation)) return !certificate_.capacity;
   const Value& said = answer(operation);
   const Value asked =
@@ -168,8 +168,10 @@ Call Duties::meant(OperationIndex operation) const {
     call.f = held ? "try_acquire" : "acquire";
     call.failed = held;
     if (!call.output.is_integer()) call.output = {};
-  } else if (has_set_answers_ && !known.returns) {
-    call.output = set_answer(history_, operation);
+  } else if (set_answers_.exist() && !known.returns) {
+    call.output = set_answers_.of(operation);
+  } else if (known.output == Shape::elements && tells && call.output.is_null()) {
+    call.output = Value::list(std::vector<Value>());
   } else if (tells_full(operation)) {
     call.failed = true;
   } else if (certificate_.nil_read == NilRead::unknown &&

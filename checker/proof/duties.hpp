@@ -8,7 +8,7 @@
 // The argument is what the invocation says; an ok completion's value only where the invocation has none and nil would mean
 // nothing. Otherwise that value is an answer: no duty, unless the certificate says that answers hold the value before
 // (`returns`), or how much a queue holds (`capacity`). A nil read constrains nothing (`may`) if the certificate says that
-// nil stands for any result.
+// nil stands for any result. Otherwise the nil of a set is the empty set.
 #pragma once
 
 #include <optional>
@@ -18,6 +18,8 @@
 
 #include <faultline/certificate.hpp>
 #include <faultline/models.hpp>
+
+#include "models/set_answers.hpp"
 
 namespace faultline {
 
@@ -59,7 +61,7 @@ class Duties {
 
   const History& history_;
   const Certificate& certificate_;
-  const bool has_set_answers_;
+  const SetAnswers set_answers_;
   std::vector<const FunctionSpec*> specs_;  // by function id
   bool mortal_ = false;                     // some keys of a kv have a time to live
 };

@@ -16,6 +16,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -36,9 +37,18 @@ class Value {
   Value(double d) noexcept : kind_(Kind::real) {                             // NOLINT: implicit
     bits_.real = d == d ? d : std::numeric_limits<double>::quiet_NaN();
   }
-  Value(const char* s) : Value(string(s)) {}         // NOLINT: implicit
-  Value(const std::string& s) : Value(string(s)) {}  // NOLINT: implicit
-  Value(std::string_view s) : Value(string(s)) {}    // NOLINT: implicit
+  // A number above the range of int64_t becomes a bigint, as it does in a file. as_unsigned() gives either back.
+  Value(unsigned long long i);                                           // NOLINT: implicit
+  Value(unsigned long i) : Value(static_cast<unsigned long long>(i)) {}  // NOLINT: implicit
+  Value(unsigned i) noexcept : Value(static_cast<long long>(i)) {}       // NOLINT: implicit
+  // A pointer is its address, and a null pointer is null. Without this, C++ would convert every pointer to bool.
+  template <class T>
+    requires(!std::is_same_v<std::remove_const_t<T>, char>)
+  Value(T* pointer)  // NOLINT: implicit
+      : Value(pointer == nullptr ? Value() : Value(reinterpret_cast<std::intptr_t>(pointer))) {}
+  Value(const char* s) : Value(s == nullptr ? Value() : string(s)) {}  // NOLINT: implicit
+  Value(const std::string& s) : Value(string(s)) {}                    // NOLINT: implicit
+  Value(std::string_view s) : Value(string(s)) {}                      // NOLINT: implicit
 
   static Value string(std::string_view text);
   static Value keyword(std::string_view name);  // without the colon; a namespace stays: "ns/name"
@@ -83,6 +93,7 @@ class Value {
   // Each REQUIRES the matching kind.
   [[nodiscard]] bool as_boolean() const;
   [[nodiscard]] std::int64_t as_integer() const;
+  [[nodiscard]] std::uint64_t as_unsigned() const;  // an integer or a bigint in the range of uint64_t
   [[nodiscard]] double as_real() const;
   [[nodiscard]] std::string_view as_text() const;  // string or keyword
   [[nodiscard]] std::span<const Value> as_list() const;

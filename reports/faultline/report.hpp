@@ -199,6 +199,8 @@ struct ReportInput {
   std::vector<Property> properties = {};
   std::string condition = {};                // a sentence about an assumption without which the file would not pass
   std::vector<std::string> rewritings = {};  // how the file's events were changed as they were read
+  // Of a check that a program made through the library: the command that runs its test again, if that is known.
+  std::optional<std::string> test_command = {};
 };
 
 // Gives the verdict's anomalies their causes, and calls lost what is proved to be lost. Call it once for a verdict. The

@@ -76,7 +76,7 @@ void write_leading_rule(HtmlWriter& html, const ReportInput& input) {
   if (finding == nullptr || !finding->violation) return;
   const PageCommands page = page_commands(input);
   write_rule_advice(html, *finding->violation);
-  write_commands(html, std::span(page.commands).first(1), page.directory);
+  if (!page.commands.empty()) write_commands(html, std::span(page.commands).first(1), page.directory);
   write_rule_evidence(
       html, *finding->violation,
       {.consequences = finding->consequences, .history_link = link_to_history(input), .heading_tag = "h2"});

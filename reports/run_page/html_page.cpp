@@ -163,6 +163,8 @@ class RunPage {
   void write_result(HtmlWriter& html) const {
     for (const std::string& gap : gap_lines_without_properties(input_))
       html.value_element("p", {{"class", "caveat"}}, "Not tested: " + gap);
+    for (const Qualification& one : qualifications(input_))
+      html.value_element("p", {{"class", "caveat"}}, outside(one.line(), 500));
     write_checks(html, run_properties(input_));
     if (!has_finding_) write_page_commands(html, true);
   }

@@ -298,7 +298,6 @@ void write_remarks(HtmlWriter& html, const ReportInput& input) {
     remarks.push_back("The run broke afterwards: " + input.failure);
   if (!input.vacuous.empty() && tone(input) == Tone::bad)
     remarks.push_back("No requested fault had an effect: " + input.vacuous);
-  for (const std::string& part : input.unchecked) remarks.push_back("not checked: " + part);
   if (input.verdict) remarks.insert(remarks.end(), input.verdict->ignored.begin(), input.verdict->ignored.end());
   remarks.insert(remarks.end(), input.history->warnings().begin(), input.history->warnings().end());
   if (remarks.empty()) return;

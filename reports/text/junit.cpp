@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "escapes.hpp"
-#include "prefix_caveat.hpp"
+#include "prefix_lines.hpp"
 #include "properties/property_list.hpp"
 #include "run/goal_list.hpp"
 #include "story.hpp"
@@ -26,26 +26,6 @@ std::string class_name(const ReportInput& input) {
   std::string nemesis;
   for (const std::string& name : input.run->nemesis) nemesis += (nemesis.empty() ? "" : "+") + outside(name, 40);
   return outside(input.run->workload) + " × " + (nemesis.empty() ? "no nemesis" : nemesis);
-}
-
-std::string prefix_lines(const ReportInput& input, const Anomaly& anomaly) {
-  constexpr std::size_t max_lines = 200;
-  const bool with_key = anomaly.key.is_list();
-  std::string text;
-  const auto operation = [&](OperationIndex o) {
-    return process_text(*input.history, o) + " " + operation_text(*input.history, o, with_key);
-  };
-  const std::size_t skipped = anomaly.prefix.size() - std::min(anomaly.prefix.size(), max_lines);
-  if (skipped > 0) text += counted(skipped, "earlier step") + "\n";
-  for (std::size_t i = skipped; i < anomaly.prefix.size(); ++i) {
-    text +=
-        fmt::format("{} {} : {}\n", i + 1, operation(anomaly.prefix[i].operation), outside(anomaly.prefix[i].state));
-  }
-  for (const Candidate& candidate : anomaly.candidates) {
-    text +=
-        fmt::format("{} {} : {}\n", candidate.legal ? "?" : "✗", operation(candidate.operation), spoken(candidate.why));
-  }
-  return text.empty() ? text : text + prefix_caveat(*input.history, anomaly) + "\n";
 }
 
 // Keeps the line breaks of a text made of lines, each of them harmless.
@@ -74,7 +54,7 @@ std::string failure_element(const ReportInput& input, const Finding& finding, co
   if (finding.violation) body += node_headline(finding) + "\n";
   if (const std::string advice = advice_line(finding); !advice.empty()) body += "advice: " + advice + "\n";
   if (finding.violation && !finding.evidence.empty()) body += evidence_title(finding) + ":\n";
-  if (finding.anomaly != nullptr) body += prefix_lines(input, *finding.anomaly);
+  if (finding.anomaly != nullptr) body += prefix_lines(*input.history, *finding.anomaly);
   for (const std::string& line : finding.evidence) body += "| " + outside(line, 500) + "\n";
   if (!finding.stack.empty()) body += "stack:\n";
   for (const std::string& line : top_of_stack(finding, most_frames)) body += "| " + line + "\n";
@@ -119,6 +99,7 @@ std::string render_junit(const ReportInput& input) {
   }
   add_property("operations", outcomes_text(*input.history));
   for (const std::string& gap : gap_lines(input)) add_property("not tested", xml(gap));
+  for (const auto& [label, part] : qualifications(input)) add_property(label, xml(part));
   text += properties_for_junit(run_properties(input));
   text += "    </properties>\n";
   text += fmt::format("    <testcase classname=\"{}\" name=\"{}\" time=\"{:.3f}\">\n", xml(class_name(input)),

@@ -140,11 +140,12 @@ std::string render_markdown(const ReportInput& input) {
                      (caveat(input).empty() ? "" : prose(caveat(input)) + "\n\n");
   if (!found.empty() && !advice_line(found.front()).empty()) text += prose(advice_line(found.front())) + "\n\n";
   for (const std::string& gap : gap_lines_without_properties(input)) text += "Not tested: " + prose(gap) + "\n\n";
+  for (const Qualification& one : qualifications(input)) text += prose(outside(one.line(), 500)) + "\n\n";
   text += checks_for_markdown(run_properties(input)) + facts_table(input);
   std::string commands_text;
   for (const Command& command : commands(input))
     commands_text += command.line + (command.note.empty() ? "" : "  # " + command.note) + "\n";
-  const std::string reproduce = "\n### Reproduce\n\n" + block(commands_text);
+  const std::string reproduce = commands_text.empty() ? "" : "\n### Reproduce\n\n" + block(commands_text);
   std::vector<std::string> parts;
   if (!found.empty() && found.front().anomaly != nullptr) {
     const Anomaly& anomaly = *found.front().anomaly;

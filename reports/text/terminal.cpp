@@ -117,8 +117,8 @@ std::string render_terminal(const ReportInput& input, const TerminalStyle& style
   const std::vector<Property> properties = run_properties(input);
   for (const std::string& gap : gap_lines_without_properties(input))
     text += paint.dim("not tested:") + " " + gap + "\n";
-  for (const std::string& rewriting : input.rewritings) text += paint.dim("input:") + " " + rewriting + "\n";
-  for (const std::string& part : input.unchecked) text += paint.dim("not checked:") + " " + part + "\n";
+  for (const auto& [label, part] : qualifications(input))
+    text += paint.dim(std::string(label) + ":") + " " + part + "\n";
   if (!found.empty()) text += cause_lines(found.front(), paint);
   for (std::size_t i = 1; i < std::min(found.size(), max_blocks); ++i) {
     text += paint.bold(headline_of(input, found[i])) + about(found[i], input) + "\n" + found[i].sentence + "\n" +
@@ -167,12 +167,13 @@ std::string render_terminal(const ReportInput& input, const TerminalStyle& style
   add_remark("keys of other runs:", remarks.keys_of_other_runs);
   if (!counters(input).empty()) text += paint.dim("exercised:") + " " + counters_text(input) + "\n";
   const std::string page = report_file(input);
-  text += paint.dim("report:") + " " +
-          (!page.empty()             ? outside(page)
-           : input.unwritten.empty() ? "none; --report FILE.html writes one"
-                                     : "not written") +
-          "\n";
-  text += paint.dim("repro:") + "  " + commands(input).front().line + "\n";
+  const std::vector<Command> repeating = commands(input);
+  if (!page.empty() || !input.unwritten.empty()) {
+    text += paint.dim("report:") + " " + (page.empty() ? "not written" : outside(page)) + "\n";
+  } else if (!repeating.empty() && !input.test_command) {
+    text += paint.dim("report:") + " none; --report FILE.html writes one\n";
+  }
+  if (!repeating.empty()) text += paint.dim("repro:") + "  " + repeating.front().line + "\n";
   return style.utf8 ? text : to_ascii(text);
 }
 

@@ -277,6 +277,11 @@ void write_details(JsonWriter& json, const ReportInput& input) {
   if (!input.condition.empty()) json.string(input.condition);
   for (const std::string& part : input.unchecked) json.string("not checked: " + part);
   json.close();
+  if (const std::vector<Qualification> all = qualifications(input); !all.empty()) {
+    json.key("qualifications").open_list();
+    for (const Qualification& one : all) json.string(one.line());
+    json.close();
+  }
   json.key("warnings").open_list();
   for (const std::string& text : input.history->warnings()) json.string(text);
   json.close();

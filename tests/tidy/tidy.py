@@ -58,6 +58,7 @@ ROOMS = {
     'adapters/serve': (('history', 'checker', 'reports'), False),
     'adapters/platform': (('history', 'adapters/live/local/pidfd.hpp'), False),
     'adapters/deterministic': (('history', 'adapters/live', 'adapters/platform'), False),
+    'adapters/testing': (('history', 'checker', 'reports', 'adapters/platform'), False),
     'adapters/model': (('history', 'checker', 'adapters/platform'), False),
     'adapters/runner/results': (('history', 'checker', 'reports', 'adapters/platform', 'adapters/model'), False),
     'adapters/runner': (('history', 'checker', 'workloads', 'nemesis', 'reports', 'adapters/platform', 'adapters/runner/results',
@@ -84,10 +85,15 @@ ROOMS = {
 # Of every folder below adapters/ that has a row.hpp.
 TARGET_ROOM = (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/http', 'adapters/members',
                 'adapters/wire/settings.hpp'), False)
-EXPORTED = ('history/base', 'history', 'checker', 'workloads', 'nemesis', 'reports', 'adapters/sim', 'adapters/cli')
+EXPORTED = ('history/base', 'history', 'checker', 'workloads', 'nemesis', 'reports', 'adapters/sim', 'adapters/cli',
+            'adapters/testing')
 # Within their room, each of these folders may include only those before it.
 LAYERS = ('nemesis/stage', 'nemesis/steps', 'nemesis/suite', 'nemesis/walks', 'nemesis/episodes', 'nemesis/player')
 THREADS_ALLOWED = ('checker/parallel.cpp',)
+# It times a limit for a caller who brings no clock.
+STEADY_CLOCK_ALLOWED = 'checker/parallel.cpp'
+# Only a program that has GoogleTest includes this header.
+FOREIGN_INCLUDE_ALLOWED = ('adapters/testing/faultline/gtest.hpp', 'gtest/gtest.h')
 LONGEST_FILE = 700
 FULLEST_FOLDER = 20
 
@@ -166,7 +172,7 @@ def check_includes(files, findings):
                 if target is None:
                     continue
             else:
-                if is_public and ('/' in name or name.endswith('.h')):
+                if is_public and ('/' in name or name.endswith('.h')) and (path, name) != FOREIGN_INCLUDE_ALLOWED:
                     findings.append(f'{path}:{number}: a public header may include only the standard library, not <{name}>')
                 continue
             target_room = room_of(target)
@@ -191,7 +197,7 @@ def check_purity(files, findings):
         loop = re.compile(r'for\s*\([^;()]*:\s*(?:\w+(?:\.|->))*(\w+)\s*\)|\b(\w+)\.(?:c?begin)\s*\(')
         for number, line in enumerate(strip_strings(strip_comments(text)).split('\n'), 1):
             for pattern, why in BANNED_IN_PURE:
-                if re.search(pattern, line):
+                if re.search(pattern, line.replace('steady_clock', '') if path == STEADY_CLOCK_ALLOWED else line):
                     findings.append(f'{path}:{number}: a pure room {why}')
             if path not in THREADS_ALLOWED and re.search(BANNED_THREADS[0], line):
                 findings.append(f'{path}:{number}: a pure room {BANNED_THREADS[1]}')

@@ -12,7 +12,6 @@
 #include "choose_model.hpp"
 #include "commands.hpp"
 #include "fields_option.hpp"
-#include "history/mapping/vocabulary.hpp"
 #include "history/recording/inferences.hpp"
 #include "judge.hpp"
 #include "model_option.hpp"
@@ -66,8 +65,9 @@ std::optional<Error> twin_keys(const std::vector<Remark>& remarks) {
 
 // What the run recorded of its nodes. A level that ignores real time also lets lost appends pass: they are counted, and are
 // a finding with --durable.
-std::vector<Finding> observed_in(const History& history, const Verdict& verdict, const Settings& settings,
-                                 Console& console) {
+void add_observations(ReportInput& input, const Settings& settings) {
+  const History& history = *input.history;
+  const Verdict& verdict = *input.verdict;
   std::vector<SystemEvent> events = system_events(history);
   const bool may_pass = verdict.isolation && verdict.isolation->asked != levels().front().name;
   if ((settings.flag("durable") || may_pass) && !lacks_invocations(history)) {
@@ -77,10 +77,10 @@ std::vector<Finding> observed_in(const History& history, const Verdict& verdict,
       std::erase_if(events, is_loss);
       events.push_back(lost.event);
     } else if (lost.count > 0 && std::ranges::none_of(events, is_loss)) {
-      console.note(lost.event.what + "; --durable makes that a finding");
+      input.unchecked.push_back(fmt::format("durability: {}; --durable makes that a finding", lost.event.what));
     }
   }
-  return node_findings(history, std::move(events));
+  input.observed = node_findings(history, std::move(events));
 }
 
 bool was_run_with_program(const std::filesystem::path& history) {
@@ -102,17 +102,6 @@ Result<void> add_properties_of_program(ReportInput& input, const Settings& given
   if (exit_code(input) != invalid_exit) return answered.error();
   console.error(answered.error().to_string());
   return {};
-}
-
-// What the reader changed in the history, on which any verdict rests.
-std::vector<std::string> rewritings_of(const ReadResult& read) {
-  constexpr std::string_view kinds =
-      " versions independent operations-without-key drains ordered-by-time final-polls no-invocations ";
-  std::vector<std::string> texts;
-  for (const Remark& remark : read.remarks) {
-    if (mapped::is_listed(kinds, remark.kind)) texts.push_back(remark.text);
-  }
-  return texts;
 }
 
 void name_requested_files(const Settings& settings, ReportInput& input) {
@@ -158,7 +147,7 @@ Result<std::string> question_reading(const Loaded& loaded, const Verdict& verdic
 
 // Judges one history; several paths are its parts.
 Result<Checked> check_one(std::vector<std::string> paths, const Settings& given, Console& console) {
-  const Settings settings = settings_of_model(given);
+  Settings settings = settings_of_model(given);
   for (std::string& path : paths) {
     auto file = history_file(path);
     if (!file) return file.error();
@@ -170,6 +159,7 @@ Result<Checked> check_one(std::vector<std::string> paths, const Settings& given,
   auto loaded = load(paths, settings, limits, console);
   if (!loaded) return loaded.error();
   const auto& [read, model, unfinished, layout] = loaded.value();
+  settings = with_meaning_of_nil(std::move(settings), model);
   if (settings.flag("durable") && lacks_invocations(read.history))
     return in_file(path, Error::bad_input("--durable depends on real time, but the transactions have no invocations",
                                           "remove it"));
@@ -204,7 +194,7 @@ Result<Checked> check_one(std::vector<std::string> paths, const Settings& given,
     input.unchecked = unchecked_parts(read, judgement.verdict, check_options(settings, read.format));
     input.condition = nil_read_caveat(read, judgement.verdict, settings, limits);
   }
-  input.rewritings = rewritings_of(read);
+  input.rewritings = remarks_on_reading(read, judgement.verdict, check_options(settings, read.format));
   // The weaker levels that still hold are about clients.
   if (!settings.given("consistency") && std::ranges::count(read.remarks, "no-clients", &Remark::kind) > 0)
     judgement.verdict.consistency.reset();
@@ -213,7 +203,7 @@ Result<Checked> check_one(std::vector<std::string> paths, const Settings& given,
   for (const Remark& remark : read.remarks) judgement.verdict.ignored.push_back(remark.text);
   if (const auto twins = twin_keys(read.remarks); twins && untested(judgement.verdict)) return in_file(path, *twins);
   input.verdict = std::move(judgement.verdict);
-  input.observed = observed_in(read.history, *input.verdict, settings, console);
+  add_observations(input, settings);
   input.certificate_verified = judgement.certificate_verified;
   input.time_limit = limits.time;
   input.memory_limit = limits.memory;
@@ -258,8 +248,9 @@ bool pass_together(const Settings& settings) {
   const auto read = read_history_files(settings.arguments(), options.value());
   if (!read) return false;
   const auto model = settings.text("model") == "auto" ? choose_model(read.value().history) : settings.text("model");
-  return model && is_valid_otherwise(read.value().history, model.value(),
-                                     recheck_options(settings, read.value().format, limits));
+  return model &&
+         is_valid_otherwise(read.value().history, model.value(),
+                            recheck_options(with_meaning_of_nil(settings, model.value()), read.value().format, limits));
 }
 
 }  // namespace

@@ -16,6 +16,7 @@
 #include "choose_model.hpp"
 #include "fields_option.hpp"
 #include "history/mapping/mapping.hpp"
+#include "history/mapping/vocabulary.hpp"
 #include "history/rewriting/independent.hpp"
 #include "initial_by_key.hpp"
 #include "judge.hpp"
@@ -32,8 +33,7 @@ namespace {
 bool nil_is_unknown(const Settings& settings, Format format) {
   const std::string nil_read = settings.text("nil-read");
   // Knossos's rule is about its own models.
-  const bool follows_knossos =
-      format == Format::jepsen_edn && !settings.given("model-program") && settings.text("model") != "set-full";
+  const bool follows_knossos = format == Format::jepsen_edn && !settings.given("model-program");
   return nil_read == "unknown" || (nil_read == "auto" && follows_knossos);
 }
 
@@ -59,15 +59,17 @@ Result<void> apply_initial_by_key(const Settings& settings, std::string_view mod
   return {};
 }
 
-// A read that the mapping calls absent returns nil, and by the default for EDN it would then not be checked at all.
-Result<void> refuse_unchecked_absence(const Settings& settings, const ReadOptions& options, Format format) {
-  const bool is_default = settings.text("nil-read") == "auto" && nil_is_unknown(settings, format);
-  if (!is_default || !mapped::Mapping::make(options.fields).value().tells(mapped::Role::absent)) return {};
-  return Error::bad_input("--fields: absent makes a read return nil, which in EDN matches any value by default",
-                          "add --nil-read value");
-}
-
 }  // namespace
+
+Settings with_meaning_of_nil(Settings settings, std::string_view model) {
+  if (settings.text("nil-read") != "auto") return settings;
+  const auto options = history_options(settings);
+  const auto mapping = options ? mapped::Mapping::make(options.value().fields) : options.error();
+  const bool has_word_for_absence = mapping && mapping.value().tells(mapped::Role::absent);
+  if (has_word_for_absence || mapped::is_listed(" set set-full g-set broadcast append-list ", model))
+    settings.set("nil-read", "value");
+  return settings;
+}
 
 Result<Loaded> load(const std::vector<std::string>& paths, const Settings& settings, const Limits& limits,
                     Console& console) {
@@ -106,13 +108,13 @@ Result<Loaded> load(const std::vector<std::string>& paths, const Settings& setti
   if (!laid_out) return laid_out.error();
   auto& [read, layout] = laid_out.value();
   if (layout.misplaced) return with_complete_mapping(*layout.misplaced, read.history, layout);
-  if (auto checked = refuse_unchecked_absence(settings, options, read.format); !checked) return checked.error();
   // A program's properties may depend on any field.
   const auto is_unread = [](const Remark& remark) { return remark.kind == "unread-fields"; };
   if (std::ranges::any_of(read.remarks, is_unread) && !filter(Inference::misplaced_field))
     std::erase_if(read.remarks, is_unread);
   const bool is_mapped = std::ranges::count(read.remarks, "mapping", &Remark::kind) > 0;
-  if (is_mapped && !settings.given("nil-read") && nil_is_unknown(settings, read.format))
+  if (is_mapped && !settings.given("nil-read") &&
+      nil_is_unknown(with_meaning_of_nil(settings, settings.text("model")), read.format))
     read.remarks.push_back({"nil-reads", 1, "in EDN a read of nil matches any value; --nil-read value checks it"});
   // Whoever meant each line as an event should hear it.
   const bool surprising = read.format == Format::records;

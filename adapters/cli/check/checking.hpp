@@ -26,6 +26,9 @@ struct Loaded {
 // history that several clients recorded (--together).
 Result<Loaded> load(const std::vector<std::string>& paths, const Settings& settings, const Limits& limits,
                     Console& console);
+// The settings with which a history that was loaded for this model is checked. By default, a read of nil in EDN matches
+// any value. That would hide a collection that has lost everything, and every read that the mapping calls absent.
+Settings with_meaning_of_nil(Settings settings, std::string_view model);
 // What is said of a history that could not be read within its limits.
 Verdict unread(const Loaded& loaded);
 

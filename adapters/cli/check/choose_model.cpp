@@ -126,8 +126,10 @@ std::string synonym_in(const AnyModel& model, std::string_view f) {
                                                       " release unlock "};
   const std::string word = mapped::squeezed(f);
   const auto group =
-      std::ranges::find_if(synonyms, [&](std::string_view names) { return mapped::is_listed(names, word); });
-  for (const std::string& name : split(group == synonyms.end() ? std::string_view(word) : *group, ' ')) {
+      std::ranges::find_if(synonyms, [&](std::string_view alike) { return mapped::is_listed(alike, word); });
+  std::string_view names = group == synonyms.end() ? std::string_view(word) : *group;
+  if (f.starts_with("read-") || f.ends_with("-read")) names = "read get";
+  for (const std::string& name : split(names, ' ')) {
     if (std::visit([&](const auto& concrete) { return concrete.accepts(name); }, model)) return name;
   }
   return {};
@@ -151,6 +153,13 @@ std::optional<Renaming> renaming_for(std::string_view name, const Signs& signs) 
   return renaming;
 }
 
+// A model that converges has the operations of the object that it replicates.
+std::string_view model_with_operations_of(std::string_view model) {
+  if (model == "set-full" || model == "g-set") return "set";
+  if (model == "g-counter" || model == "pn-counter") return "counter";
+  return model == "total-queue" ? "unordered-queue" : model;
+}
+
 }  // namespace
 
 Error with_naming_advice(Error error, const History& history, std::string_view model, const Settings& settings) {
@@ -160,7 +169,7 @@ Error with_naming_advice(Error error, const History& history, std::string_view m
   std::optional<Renaming> best;
   const auto cost = [](const Renaming& renaming) { return std::pair(renaming.unknown, renaming.entries.size()); };
   for (const std::string_view name : model_names()) {
-    if (model != "auto" && model != name) continue;
+    if (model != "auto" && model_with_operations_of(model) != name) continue;
     auto renaming = renaming_for(name, signs);
     if (!renaming) continue;
     // Unlike a register, a kv takes "" for a missing key, as most stores with keys do.

@@ -62,6 +62,14 @@ Result<std::vector<std::string>> history_paths(const Settings& settings) {
   return paths;
 }
 
+// Up to 0.6.0, a report of etcd was read without its keys-only ranges, and without an IsCreate that was left out.
+constexpr std::string_view coarse_report = "coarse-report";
+
+bool is_about_coarse_report(const Certificate& claim, const History& whole, const History& coarse) {
+  if (claim.operations == whole.operation_count()) return digest_of(coarse) == claim.history_digest;
+  return claim.operations == coarse.operation_count();
+}
+
 Result<ReadResult> read_all(const std::vector<std::string>& paths, const ReadOptions& options, const Certificate& claim,
                             const Settings& settings) {
   const auto read_with = [&](const InferenceFilter& filter) -> Result<ReadResult> {
@@ -77,6 +85,13 @@ Result<ReadResult> read_all(const std::vector<std::string>& paths, const ReadOpt
     has_withheld |= !suits(inference);
     return suits(inference);
   });
+  if (read && claim.model == mvcc_model && digest_of(read.value().history) != claim.history_digest) {
+    auto coarse = read_with([](Inference inference) { return inference != Inference::etcd_details; });
+    if (coarse && is_about_coarse_report(claim, read.value().history, coarse.value().history)) {
+      coarse.value().remarks.push_back({std::string(coarse_report), 1, ""});
+      return coarse;
+    }
+  }
   if (!has_withheld || (read && digest_of(read.value().history) == claim.history_digest)) return read;
   // Earlier versions drew every inference, whatever the model.
   auto inferred = read_with({});
@@ -123,6 +138,10 @@ int verify_command(const Settings& settings, Console& console) {
   if (!verification) return fail(verification.error(), console);
   Verification found = verification.value();
   if (found.outcome == Verification::Outcome::confirmed) found.reason += nil_read_proviso(history, claim);
+  if (found.outcome == Verification::Outcome::confirmed && found.kind == VerdictKind::valid &&
+      std::ranges::count(read.value().remarks, coarse_report, &Remark::kind) > 0)
+    found.reason +=
+        "; the certificate leaves out keys-only ranges and omitted IsCreate fields, which `check` now checks";
   if (console.json()) {
     const nlohmann::ordered_json object{{"schema", 1},
                                         {"outcome", to_string(found.outcome)},

@@ -145,12 +145,13 @@ int shrink_command(const Settings& given, Console& console, const std::function<
   }
   auto source = source_of(given);
   if (!source) return fail(source.error(), console);
-  const Settings settings = settings_of_model(source.value().settings);
+  Settings settings = settings_of_model(source.value().settings);
   const Stopwatch since;
   const Limits limits = limits_of(settings, "time-limit", since);
   auto loaded = load({source.value().history}, settings, limits, console);
   if (!loaded) return fail(loaded.error(), console);
   const auto& [read, model, unfinished, layout] = loaded.value();
+  settings = with_meaning_of_nil(std::move(settings), model);
   CheckOptions options = check_options(settings, read.format);
   options.explain_limit = Duration::max();  // the time limit is all for this
   auto judged = unfinished.empty() ? judge(read.history, model, std::move(options), limits, false, console,

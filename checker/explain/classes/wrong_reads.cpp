@@ -89,7 +89,8 @@ Focus focus_on(const ReadAnalysis& analysis, const WrongRead& wrong) {
 
 bool can_analyse_reads(const Verdict& verdict) {
   constexpr std::string_view known_models[] = {"register", "cas-register", "kv", "set", "append-list"};
-  return !verdict.consistency && !verdict.isolation && std::ranges::count(known_models, verdict.model) > 0;
+  return !verdict.custom_model && !verdict.consistency && !verdict.isolation &&
+         std::ranges::count(known_models, verdict.model) > 0;
 }
 
 ReadAnalysis analyse_reads(const History& history, const Verdict& verdict, const CheckOptions& options) {

@@ -11,11 +11,13 @@ namespace {
 bool suits_model(Inference inference, const std::string& model) {
   if (inference == Inference::versions) return model == "auto" || model == "register" || model == "cas-register";
   if (inference == Inference::invocations) return model == "auto" || model == transactions_model;
+  if (inference == Inference::keys_in_values) return model != "multi-register" && model != mvcc_model;
   return true;
 }
 
 // A program gets the history as it was recorded, except where its declaration shows that it could not use that.
 bool suits_program(Inference inference, const ProgramAbilities& program) {
+  if (inference == Inference::etcd_details) return true;
   if (inference == Inference::keys) return program.is_keyed;
   if (inference == Inference::drains) return program.has_operations && !program.has_drain;
   // A step is not given the other fields of an event.

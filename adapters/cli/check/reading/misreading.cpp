@@ -50,6 +50,7 @@ class Rereading {
     if (auto passed = check_previous_values(); !passed) return passed;
     if (!options_.consistency.empty() && options_.consistency != consistency_levels[0]) return {};
     if (verdict_.model == "counter" && settings_.text("returns") == "ignored") return check_totals();
+    if (remark("versions") != nullptr) return check_answered_versions();
     return is_register_model(verdict_.model) && remark("mapping") != nullptr ? check_versions() : Result<void>();
   }
 
@@ -279,6 +280,42 @@ class Rereading {
     return {};
   }
 
+  // In values such as [version value], a version stands for one change of its key, and so for one value.
+  [[nodiscard]] Result<void> check_answered_versions() const {
+    struct Sighting {
+      Value held;
+      EventIndex event = none;
+      bool is_changed = false;  // by an acknowledged operation
+    };
+    if (std::ranges::count(history_.functions(), "delete") > 0) return {};  // The versions may begin anew.
+    std::map<std::pair<std::uint32_t, std::int64_t>, Sighting> seen;
+    for (OperationIndex o = 0; o < history_.operation_count(); ++o) {
+      if (history_.outcome(o) != Outcome::ok) continue;
+      const EventIndex completed = history_.completed(o);
+      const Value &version = history_.extra(completed).get("version"), &value = history_.value(completed);
+      if (!version.is_integer() || value.is_null()) continue;
+      const Value held = f_of(o) == "cas" && value.is_pair() ? value.as_list()[1] : value;
+      const bool changes = !mapped::is_read(f_of(o));
+      Sighting& first =
+          seen.try_emplace({history_.operation_key_id(o), version.as_integer()}, Sighting{held, completed})
+              .first->second;
+      if (first.held != held || (changes && first.is_changed))
+        return refuse_shared_version(completed, first.event, version.as_integer());
+      if (changes) first = {held, completed, true};
+    }
+    return {};
+  }
+
+  [[nodiscard]] Error refuse_shared_version(EventIndex later, EventIndex earlier, std::int64_t version) const {
+    const char* const values_alone = history_.keys().size() > 1 ? "key=value.0,value=value.1.1" : "value=value.1";
+    return Error::at_line(
+        history_.line(later),
+        fmt::format("this answer and the one in line {} give the version {} to two different changes, so an update was "
+                    "lost if versions count changes; the model {} does not check versions",
+                    history_.line(earlier), version, verdict_.model),
+        "to check the values alone, pass " + fields_with(settings_, values_alone));
+  }
+
   // The first results of reads that no operation wrote, and that a recorder might use as a marker.
   [[nodiscard]] std::vector<Value> unwritten_words() const {
     std::set<Value> written{options_.initial, Value("")};
@@ -318,8 +355,12 @@ class Rereading {
       }
       const bool is_cure = is_valid_otherwise(completed_as(EventType::ok, returned_it), verdict_.model, strict);
       if (!is_cure && mapped::missing_key_text(word).empty()) continue;
-      return fmt::format("If {} stands for a missing value, pass {}{}.", word.to_string(),
-                         fields_with(settings_, "absent=" + spelt), is_cure ? ": then the history passes" : "");
+      const bool changes_nil = options_.nil_read == NilRead::unknown;
+      const bool is_implied = settings_.text("nil-read") == "auto";
+      const char* const nil_option = is_implied ? ", which implies --nil-read value" : " --nil-read value";
+      return fmt::format("If {} stands for a missing value, pass {}{}{}.", word.to_string(),
+                         fields_with(settings_, "absent=" + spelt), changes_nil ? nil_option : "",
+                         is_cure ? ": then the history passes" : "");
     }
     return {};
   }

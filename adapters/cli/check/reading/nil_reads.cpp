@@ -41,7 +41,7 @@ OperationIndex refuted_read(const Verdict& strict, const std::vector<OperationIn
 
 bool refuses_nil_reads(std::string_view model, const CheckOptions& options) {
   const bool is_strict = options.consistency.empty() || options.consistency == "linearizable";
-  return is_strict && mapped::is_listed(" set counter counter-with-total bank ", model);
+  return is_strict && mapped::is_listed(" counter counter-with-total bank ", model);
 }
 
 std::string nil_read_proviso(const History& history, const Certificate& claim) {

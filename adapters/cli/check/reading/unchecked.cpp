@@ -150,6 +150,41 @@ DroppedAnswers count_dropped(const History& history, const Verdict& verdict, con
   return dropped;
 }
 
+// The elements about which a level that ignores the order of updates cannot say whether they should be there.
+std::size_t count_added_and_removed(const History& history) {
+  std::set<std::pair<std::uint32_t, Value>> added, removed;
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    const std::string& f = history.functions()[history.operation_function(o)];
+    if (history.outcome(o) == Outcome::fail || f == "read") continue;
+    (f == "remove" ? removed : added).emplace(history.operation_key_id(o), history.value(history.invoked(o)));
+  }
+  return static_cast<std::size_t>(std::ranges::count_if(removed, [&](const auto& one) { return added.contains(one); }));
+}
+
+enum class RemarkWeight : std::uint8_t {
+  harmless,    // It cannot change a verdict.
+  assumption,  // A pass rests on it.
+  unchecked,   // A pass does not cover it.
+  rewriting,   // Any verdict rests on it.
+};
+
+// A kind that is not listed is an assumption, so that no new remark can stay out of a result unnoticed.
+RemarkWeight weight_of(const Remark& remark, const CheckOptions& options) {
+  constexpr std::string_view harmless =
+      " byte-order-mark utf-16 colours comments metadata renumbered negative-time other-loggers other-messages mapping "
+      "no-clients nil-reads initial-writes ";
+  constexpr std::string_view unchecked =
+      " unread-fields dropped-answers found-blanks skipped-operations ignored-errors false-reads missing-key-errors "
+      "unanswered-reads client-notes unread-events unread-answers ";
+  constexpr std::string_view rewritings =
+      " versions independent operations-without-key drains ordered-by-time final-polls final-reads no-invocations ";
+  const bool splits_client =
+      !options.consistency.empty() && mapped::is_listed(" overlapping-client equal-times ", remark.kind);
+  if (splits_client || mapped::is_listed(unchecked, remark.kind)) return RemarkWeight::unchecked;
+  if (mapped::is_listed(rewritings, remark.kind)) return RemarkWeight::rewriting;
+  return mapped::is_listed(harmless, remark.kind) ? RemarkWeight::harmless : RemarkWeight::assumption;
+}
+
 }  // namespace
 
 std::vector<std::string> unchecked_parts(const ReadResult& read, const Verdict& verdict, const CheckOptions& options) {
@@ -166,6 +201,12 @@ std::vector<std::string> unchecked_parts(const ReadResult& read, const Verdict& 
           : "");
   add(dropped.short_replies, "unanswered reads of transactions whose reply lacks steps or is about another key", "");
   if (verdict.model == "set-full") add(count_late_additions(read.history), "additions that no read began after", "");
+  const bool only_converges = verdict.consistency && verdict.consistency->asked == "eventual";
+  if (only_converges && std::ranges::count(read.history.functions(), "remove") > 0) {
+    add(count_added_and_removed(read.history),
+        "whether elements that were both added and removed belong in the final reads",
+        "; --model set, without --consistency, checks that");
+  }
   if (verdict.model == "kv")
     add(count_empty_texts(read.history), "whether a key was missing or held an empty text",
         "; as read and write, the model cas-register tells them apart");
@@ -176,17 +217,8 @@ std::vector<std::string> unchecked_parts(const ReadResult& read, const Verdict& 
   if (std::ranges::count(read.remarks, "mapping", &Remark::kind) > 0)
     add(dropped.failed_reads, "reads that failed", "; if their key was missing, add absent=WORD to --fields");
   add(dropped.found_flags, "the field found", "; for reads, pass --fields absent.found=false");
-  for (const std::string& text : verdict.ignored) {
-    const std::size_t at = text.find(fmt::format(": {}", answers_not_judged));
-    if (at != std::string::npos) parts.push_back(text.substr(0, at) + text.substr(at + 2 + answers_not_judged.size()));
-  }
   for (const Remark& remark : read.remarks) {
-    const bool splits_client =
-        !options.consistency.empty() && mapped::is_listed(" overlapping-client equal-times ", remark.kind);
-    constexpr std::string_view dropping =
-        " unread-fields dropped-answers found-blanks skipped-operations ignored-errors false-reads missing-key-errors "
-        "unanswered-reads client-notes ";
-    if (!splits_client && !mapped::is_listed(dropping, remark.kind)) continue;
+    if (weight_of(remark, options) != RemarkWeight::unchecked) continue;
     std::string& text = parts.emplace_back(remark.text);
     for (const std::string_view repetition :
          {" that are not checked", ", which are not checked", ", and is not checked"}) {
@@ -194,6 +226,17 @@ std::vector<std::string> unchecked_parts(const ReadResult& read, const Verdict& 
     }
   }
   return parts;
+}
+
+std::vector<std::string> remarks_on_reading(const ReadResult& read, const Verdict& verdict,
+                                            const CheckOptions& options) {
+  std::vector<std::string> texts;
+  for (const Remark& remark : read.remarks) {
+    const RemarkWeight weight = weight_of(remark, options);
+    const bool qualifies_pass = weight == RemarkWeight::assumption && verdict.kind == VerdictKind::valid;
+    if (weight == RemarkWeight::rewriting || qualifies_pass) texts.push_back(remark.text);
+  }
+  return texts;
 }
 
 }  // namespace faultline::cli

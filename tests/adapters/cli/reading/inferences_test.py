@@ -110,7 +110,8 @@ class Inferences(AsAUser):
                            ('start-partition-half', 'stop-partition'), ('start-partition', 'heal'), ('bump-clock', 'reset-clock'),
                            ('split', 'stop')):
             self.history(call('write', '1'), nemesis(begin), call('write', '2'), nemesis(end), call('write', '3'))
-            self.assertNotIn('not checked:', self.sh(WITH_PROGRAM))
+            # Nothing but their order says that a plain stop is the fault.
+            self.assertEqual('not checked:' in self.sh(WITH_PROGRAM), begin == 'stop')
 
     def test_faults_are_paired_by_their_order_and_every_doubt_is_in_the_result(self) -> None:
         endless, idle, unknown = 'not checked: when these faults.*', 'not checked: .*ended no fault.*', 'not checked: .*not understood.*'
@@ -143,9 +144,9 @@ class Inferences(AsAUser):
             self.sh('faultline check h.edn', 0 if f == 'compact' else 64)
 
     def test_a_read_of_nil_is_named_by_check_and_verify_with_advice_that_works(self) -> None:
-        self.history(call('add', '1'), call('read', result='#{1}'), call('read'))
+        self.history(call('add', '1'), call('read', result='1'), call('read'))
         said = self.sh('faultline check h.edn --quiet')
-        self.assertIn('the model set cannot return', said)
+        self.assertIn('the model counter cannot return', said)
         self.assertNotIn('--nil-read value', said)
         for last, is_said in (('nil', True), ('1', False)):
             self.history(call('write', '1'), call('read', result='1'), call('read', result=last))
