@@ -45,7 +45,7 @@ endif()
 add_compile_options(-fPIC -pipe $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1000000>)
 
 # Unoptimised, GCC spends its time on small functions of the standard library, and on marking where each variable's life ends.
-if(CMAKE_BUILD_TYPE MATCHES "^(Debug|Quick)?$" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 12)
+if(CMAKE_BUILD_TYPE MATCHES "^(Debug|Quick)$" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 12)
   add_compile_options(-ffold-simple-inlines -fno-lifetime-dse -fstack-reuse=none)
 endif()
 
@@ -111,7 +111,9 @@ function(faultline_optimise target level headers)
   if(CMAKE_BUILD_TYPE STREQUAL "Quick" AND level STREQUAL "g")
     set(level 0)
   endif()
-  set(option $<$<AND:${FAULTLINE_CHOOSES_LEVELS},$<CONFIG:Quick,Release,Dev>>:-O${level}>)
+  # A project that fetches the libraries may name no build type, and an unoptimised checker is many times slower.
+  set(has_levels $<OR:$<CONFIG:Quick,Release,Dev>,$<STREQUAL:$<CONFIG>,>>)
+  set(option $<$<AND:${FAULTLINE_CHOOSES_LEVELS},${has_levels}>:-O${level}>)
   set(shared faultline_headers_${headers}_${level})
   # These are the copies of FaultlineFast.cmake. Warnings and the standard library's assertions are left to their originals.
   if(CMAKE_BUILD_TYPE STREQUAL "Quick" AND level STREQUAL "2")

@@ -16,7 +16,7 @@ if(FAULTLINE_TESTS)
       adapters/live adapters/live/clock adapters/live/disk adapters/live/remote adapters/sim adapters/protocols adapters/etcd adapters/etcd/conformance
       adapters/raft/core adapters/raft/storage adapters/raft/kv adapters/raft/gateway adapters/raft/host adapters/raft/daemon adapters/raft/sim
       adapters/raft/control adapters/raft/disks adapters/redis adapters/maelstrom adapters/wire adapters/wire/formats
-      adapters/members adapters/systems adapters/runner adapters/serve adapters/cli adapters/suite
+      adapters/members adapters/systems adapters/runner adapters/serve adapters/cli adapters/suite adapters/testing
       browser campaigns hosts kubernetes triage fuzz launcher readme tidy install scenarios mutants subjects release tiers)
     if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64" OR NOT folder MATCHES "live/(clock|disk)")
       add_subdirectory(${folder})

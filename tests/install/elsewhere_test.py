@@ -44,6 +44,15 @@ class Elsewhere(AsAUser):
         self.expect('faultline-local run --inventory nodes.toml', 3, 'only for the built-in targets')
         self.expect('faultline-run sim', 3, "built without the subcommand 'sim'")
 
+    def test_another_project_gets_an_optimised_checker_unless_it_asks_otherwise(self):
+        def levels(options):
+            self.sh(f'rm -rf b; cmake -S {ROOT}/tests/install/consumer -B b -G Ninja -DFROM_GIT=x -DFETCHCONTENT_SOURCE_DIR_FAULTLINE={ROOT} {options}')
+            return self.sh("ninja -C b -t commands consumer | grep -e ' -o [^ ]*/faultline_checker.dir/' | grep -o -e ' -O[^ ]*' | sort -u").split()
+
+        self.assertEqual(levels(''), ['-O2'])
+        self.assertEqual(levels('-DCMAKE_CXX_FLAGS=-O1'), ['-O1'])
+        self.assertEqual(levels('-DCMAKE_BUILD_TYPE=Debug'), [])
+
     def test_another_project_builds_only_the_libraries_that_it_links(self):
         without = ' '.join(f'-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON' for name in ('Boost', 'OpenSSL', 'libssh', 'GTest', 'CLI11'))
         self.sh(f'cmake -S {ROOT}/tests/install/consumer -B b -G Ninja -DFROM_GIT=x -DFETCHCONTENT_SOURCE_DIR_FAULTLINE={ROOT} {without}')

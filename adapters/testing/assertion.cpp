@@ -1,0 +1,76 @@
+#include <faultline/report.hpp>
+#include <faultline/testing.hpp>
+#include <faultline/text.hpp>
+#include <faultline/verified.hpp>
+
+#include <fmt/format.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <fstream>
+#include <system_error>
+
+#include "reports/text/prefix_lines.hpp"
+
+namespace faultline {
+namespace {
+
+CheckOptions with_test_limits(CheckOptions options) {
+  if (options.time_limit == Duration::max()) options.time_limit = std::chrono::minutes(1);
+  if (options.memory_limit == UINT64_MAX) options.memory_limit = std::uint64_t{2} << 30U;
+  options.explain_briefly = true;
+  return options;
+}
+
+// A page that cannot be written must not hide the violation, so that is only said beside it.
+void write_test_page(const std::string& page, ReportInput& input) {
+  std::error_code ignored;
+  input.report_path = std::filesystem::absolute(page, ignored).string();
+  std::ofstream file(page, std::ios::binary);
+  if (file) write_html(input, [&file](std::string_view piece) { file << piece; });
+  if (file.flush()) return;
+  input.unwritten.push_back(
+      fmt::format("cannot write {}: {}", escape_controls(page), std::generic_category().message(errno)));
+  input.report_path.clear();
+}
+
+template <class M>
+AssertionOutcome outcome_of_check(const History& history, const M& model, const AssertionOptions& options) {
+  const CheckOptions limited = with_test_limits(options.check);
+  auto checked = check_and_verify(history, model, limited);
+  if (!checked) return {.passed = false, .message = checked.error().to_string()};
+
+  ReportInput input{.history = &history, .verdict = std::move(checked.value().verdict)};
+  input.certificate_verified = checked.value().certificate_verified;
+  input.time_limit = limited.time_limit;
+  input.memory_limit = limited.memory_limit;
+  input.test_command = options.test_command;
+  const bool passed = input.verdict->kind == VerdictKind::valid;
+  if (!passed && !options.page.empty()) write_test_page(options.page, input);
+
+  std::string message = render_terminal(input, {});
+  for (const std::string& failure : input.unwritten) message += failure + "\n";
+  if (passed) return {.passed = true, .message = std::move(message)};
+  for (const std::string& warning : checked.value().warnings) message += "warning: " + warning + "\n";
+  if (!input.verdict->anomalies.empty()) {
+    const std::string steps = reports::prefix_lines(history, input.verdict->anomalies.front());
+    if (!steps.empty()) message += "\nThe longest legal order, with the state after each step:\n" + steps;
+  }
+  return {.passed = false, .message = std::move(message)};
+}
+
+}  // namespace
+
+AssertionOutcome check_assertion(const History& history, std::string_view model, const AssertionOptions& options) {
+  return outcome_of_check(history, model, options);
+}
+
+AssertionOutcome check_assertion(const History& history, const AnyModel& model, const AssertionOptions& options) {
+  return outcome_of_check(history, model, options);
+}
+
+AssertionOutcome check_assertion(const History& history, const CustomModel& model, const AssertionOptions& options) {
+  return outcome_of_check(history, model, options);
+}
+
+}  // namespace faultline

@@ -1,0 +1,33 @@
+// The check behind an assertion, for any test framework. gtest.hpp adapts it to GoogleTest.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include <faultline/checker.hpp>
+
+namespace faultline {
+
+struct AssertionOptions {
+  // A limit that is not set here is one minute, or 2 GiB: a test has to end.
+  CheckOptions check = {};
+  std::string page = {};          // the HTML file that is written unless the history passes; empty: none
+  std::string test_command = {};  // runs the test again
+};
+
+struct AssertionOutcome {
+  bool passed = false;  // Only a verified `valid` passes. Bad input, a limit and a history that tests nothing do not.
+  std::string message;  // the result as `faultline check` prints it, and the counterexample
+};
+
+// Checks the history, verifies the verdict, and writes the page. The model is a name of the catalogue or an object.
+AssertionOutcome check_assertion(const History& history, std::string_view model, const AssertionOptions& options = {});
+AssertionOutcome check_assertion(const History& history, const AnyModel& model, const AssertionOptions& options = {});
+AssertionOutcome check_assertion(const History& history, const CustomModel& model,
+                                 const AssertionOptions& options = {});
+template <Model M>
+AssertionOutcome check_assertion(const History& history, const M& model, const AssertionOptions& options = {}) {
+  return check_assertion(history, detail::erased(model), options);
+}
+
+}  // namespace faultline

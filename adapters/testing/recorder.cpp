@@ -1,0 +1,81 @@
+#include <faultline/assert.hpp>
+#include <faultline/recorder.hpp>
+
+#include <algorithm>
+#include <memory>
+
+namespace faultline {
+
+// Each event reads the clock and then takes its number, as close to the call as it can. A narrow interval leaves the
+// checker fewer orders that could excuse a wrong answer.
+void HistoryRecorder::Client::invoke(std::string_view f, Value input, Value key) {
+  FL_ASSERT(!is_calling() && "a client makes one call at a time: give each thread a client of its own");
+  entries_.push_back({.f = std::string(f), .key = std::move(key), .value = std::move(input), .time = recorder_.now()});
+  entries_.back().number = recorder_.events_++;
+}
+
+void HistoryRecorder::Client::complete(EventType type, Value value) {
+  const Instant time = recorder_.now();
+  const std::uint64_t number = recorder_.events_++;
+  FL_ASSERT(is_calling() && "a completion needs an invocation");
+  entries_.push_back({.type = type, .f = {}, .key = {}, .value = std::move(value), .time = time, .number = number});
+}
+
+void HistoryRecorder::Client::ok(Value output) { complete(EventType::ok, std::move(output)); }
+void HistoryRecorder::Client::fail(Value error) { complete(EventType::fail, std::move(error)); }
+void HistoryRecorder::Client::info(Value error) { complete(EventType::info, std::move(error)); }
+
+HistoryRecorder::~HistoryRecorder() {
+  for (Client* next = latest_; next != nullptr;) {
+    const std::unique_ptr<Client> owned(next);
+    next = owned->earlier_;
+  }
+}
+
+HistoryRecorder::Client& HistoryRecorder::client() {
+  auto* const added = new Client(*this);
+  added->earlier_ = latest_;
+  while (!latest_.compare_exchange_weak(added->earlier_, added)) continue;
+  return *added;
+}
+
+Instant HistoryRecorder::now() const {
+  return Instant(std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - begun_));
+}
+
+History HistoryRecorder::history() const {
+  struct Caller {
+    Process process = nemesis_process;  // none yet, or retired
+    OperationIndex open = none;
+  };
+  std::deque<Caller> callers;
+  std::vector<std::pair<const Client::Entry*, Caller*>> in_order(events_);
+  for (const Client* one = latest_; one != nullptr; one = one->earlier_) {
+    Caller& caller = callers.emplace_back();
+    for (const Client::Entry& entry : one->entries_) in_order.at(entry.number) = {&entry, &caller};
+  }
+
+  History recorded;
+  Process next_process = 0;
+  Instant time{};
+  for (const auto& [entry, caller] : in_order) {
+    FL_ASSERT(entry != nullptr && "join the threads before asking for the history");
+    // A thread may be held up between reading the clock and taking its number.
+    time = std::max(time, entry->time);
+    if (caller->process == nemesis_process) caller->process = next_process++;
+    switch (entry->type) {
+      case EventType::invoke:
+        caller->open = recorded.invoke(caller->process, entry->f, entry->value, entry->key, time);
+        break;
+      case EventType::ok: recorded.ok(caller->open, entry->value, time); break;
+      case EventType::fail: recorded.fail(caller->open, entry->value, time); break;
+      case EventType::info:
+        recorded.info(caller->open, entry->value, time);
+        caller->process = nemesis_process;
+        break;
+    }
+  }
+  return recorded;
+}
+
+}  // namespace faultline
