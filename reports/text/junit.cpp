@@ -99,7 +99,7 @@ std::string render_junit(const ReportInput& input) {
   }
   add_property("operations", outcomes_text(*input.history));
   for (const std::string& gap : gap_lines(input)) add_property("not tested", xml(gap));
-  for (const auto& [label, part] : qualifications(input)) add_property(label, xml(part));
+  for (const auto& [label, part] : qualifications(input)) add_property(label, xml(spoken(part)));
   text += properties_for_junit(run_properties(input));
   text += "    </properties>\n";
   text += fmt::format("    <testcase classname=\"{}\" name=\"{}\" time=\"{:.3f}\">\n", xml(class_name(input)),

@@ -82,6 +82,7 @@ Result<ReadResult> read_all(const std::vector<std::string>& paths, const ReadOpt
   const InferenceFilter suits = inferences_for(claim.model, program, Duration::max());
   bool has_withheld = false;
   auto read = read_with([&](Inference inference) {
+    if (inference == Inference::keys_in_values) return false;  // The certificate has settled what the keys are.
     has_withheld |= !suits(inference);
     return suits(inference);
   });
