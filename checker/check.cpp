@@ -64,25 +64,64 @@ std::size_t completed_of(const Operations& operations) {
       std::count_if(operations.begin(), operations.end(), [](const auto& o) { return o.completed != none; }));
 }
 
-// How one key is judged straight from the columns of the history, where that is possible: no Items are made for it.
-using ColumnEngine = std::function<SearchResult(std::span<const OperationIndex>, const Budget&)>;
+// How a register's key is compiled and judged straight from the columns of the history: no Items are made for it.
+struct ColumnEngine {
+  std::function<RegisterProblem(std::span<const OperationIndex>, const Budget&)> compile;
+  std::function<SearchResult(const RegisterProblem&, const Budget&)> search;
+
+  explicit operator bool() const { return search != nullptr; }
+};
 
 KeyVerdict undecided(std::string_view why) {
   return {.kind = VerdictKind::unknown, .engine = "none", .order = {}, .reason = std::string(why)};
 }
 
-// Where a key's history died, and SearchResult::core. Until they have been explained, they stand where a valid key has
-// its order: with millions of keys, nothing else has room for them.
-struct Death {
-  EventIndex at = none;
-  std::vector<OperationIndex> core;
+// Where a key's history died, and what else the engine knows of the reason. Until it has been explained, that stands where
+// a valid key has its order: with millions of keys, nothing else has room for it.
+std::vector<OperationIndex> noted_death(SearchResult found) {
+  std::vector<OperationIndex> note = std::move(found.core);
+  for (const ItemPrice& one : found.prices) note.insert(note.end(), {one.item, one.price});
+  note.insert(note.end(), {static_cast<OperationIndex>(found.prices.size()), found.since, found.died_at});
+  return note;
+}
 
-  static std::vector<OperationIndex> noted(EventIndex at, std::vector<OperationIndex> core) {
-    core.push_back(at);
-    return core;
+SearchResult death_of(const KeyVerdict& key) {
+  SearchResult found{.kind = VerdictKind::invalid, .core = key.order};
+  const auto take = [&] {
+    const OperationIndex last = found.core.back();
+    found.core.pop_back();
+    return last;
+  };
+  found.died_at = take();
+  found.since = take();
+  found.prices.resize(take());
+  for (ItemPrice& one : found.prices) {
+    one.price = take();
+    one.item = take();
   }
-  static Death of(const KeyVerdict& key) { return {key.order.back(), {key.order.begin(), key.order.end() - 1}}; }
-};
+  return found;
+}
+
+// Translates every operation that the result names.
+template <class Translate>
+void renumber(SearchResult& found, Translate translate) {
+  for (std::vector<std::uint32_t>* numbers : {&found.order, &found.core}) {
+    for (std::uint32_t& i : *numbers) i = translate(i);
+  }
+  for (ItemPrice& one : found.prices) one.item = translate(one.item);
+  if (found.since != none) found.since = translate(found.since);
+}
+
+// The first completion of an item that a legal prefix lacks, or none.
+EventIndex first_unexplained(const Items& items, const std::vector<std::uint32_t>& prefix) {
+  std::vector<bool> placed(items.size());
+  for (const std::uint32_t i : prefix) placed[i] = true;
+  EventIndex first = none;
+  for (std::size_t i = 0; i < items.size(); ++i) {
+    if (!placed[i]) first = std::min(first, items[i].completed);
+  }
+  return first;
+}
 
 // Keys of one kind keep their order. In place, but for four bytes a key, and for nothing if there is nothing to do.
 void put_worst_first(std::vector<KeyVerdict>& keys) {
@@ -250,8 +289,7 @@ class Check {
   }
 
   KeyVerdict judge_columns(std::size_t key, const Budget& budget) const {
-    const auto operations = keys_->operations(key);
-    SearchResult found = columns_(operations, budget);
+    SearchResult found = columns_.search(columns_.compile(keys_->operations(key), budget), budget);
     return kept(std::move(found), 0, [](OperationIndex o) { return o; });
   }
 
@@ -263,6 +301,8 @@ class Check {
     if (budget.memory_limit != UINT64_MAX) budget.memory_limit -= held;
     SearchResult found = engine_(made.items, budget);
     if (found.kind == VerdictKind::valid) found.prefix = completed_of(made.items);
+    if (found.kind == VerdictKind::unknown && found.legal_before == none && found.prefix <= found.order.size())
+      found.legal_before = first_unexplained(made.items, found.order);
     return kept(std::move(found), held, [&](std::uint32_t i) { return made.items[i].operation; });
   }
 
@@ -284,11 +324,9 @@ class Check {
       });
       judged.longest_prefix = std::max(judged.longest_prefix, static_cast<std::size_t>(completed));
     }
-    for (std::vector<std::uint32_t>* positions : {&found.order, &found.core}) {
-      for (std::uint32_t& i : *positions) i = operation_of(i);
-    }
+    renumber(found, operation_of);
     if (found.kind == VerdictKind::valid && options_.certify) judged.order = std::move(found.order);
-    if (found.kind == VerdictKind::invalid) judged.order = Death::noted(found.died_at, std::move(found.core));
+    if (found.kind == VerdictKind::invalid) judged.order = noted_death(std::move(found));
     return judged;
   }
 
@@ -333,7 +371,7 @@ class Check {
     for (KeyVerdict& key : verdict_.by_key) {
       verdict_.cost.configurations += key.cost.configurations;
       verdict_.cost.peak_bytes = std::max(verdict_.cost.peak_bytes, key.cost.peak_bytes);
-      if (key.kind == VerdictKind::invalid) key.order = {};  // its Death
+      if (key.kind == VerdictKind::invalid) key.order = {};  // its noted death
     }
     put_worst_first(verdict_.by_key);
   }
@@ -359,20 +397,43 @@ class Check {
   }
 
   // Whatever time is left: an invalid verdict without a core could not be checked by anybody.
-  void explain_anomaly(std::size_t key, Budget budget, const Stop& is_overdue) {
-    // Explaining takes some three times what the items do.
-    const auto made = keys_->items(key, {.stop = {}, .memory_limit = budget.memory_limit / 4});
-    if (!made.unfinished.empty()) return;
-    if (budget.memory_limit != UINT64_MAX) budget.memory_limit -= made.items.capacity() * sizeof(Item);
-    const Death death = Death::of(verdict_.by_key[key]);
-    SearchResult found{.kind = VerdictKind::invalid, .died_at = death.at, .engine = {}, .reason = {}};
-    for (const OperationIndex o : death.core) {
-      const auto at = std::lower_bound(made.items.begin(), made.items.end(), o,
-                                       [](const Item& item, OperationIndex other) { return item.operation < other; });
-      found.core.push_back(static_cast<std::uint32_t>(at - made.items.begin()));
-    }
-    verdict_.anomalies.push_back(explain(history_, view_, made.items, found, engine_, budget, is_overdue));
-    verdict_.anomalies.back().key = keys_->key(key);
+  void explain_anomaly(std::size_t key, const Budget& budget, const Stop& is_overdue) {
+    const SearchResult found = death_of(verdict_.by_key[key]);
+    const bool is_long_register = columns_ && keys_->operations(key).size() >= least_excerpted;
+    std::optional<Anomaly> anomaly;
+    if (is_long_register && found.prices.empty()) anomaly = explain_excerpt(key, found.died_at, budget, is_overdue);
+    if (!anomaly) anomaly = explain_items(key, found, budget, is_overdue);
+    if (!anomaly) return;
+    anomaly->key = keys_->key(key);
+    verdict_.anomalies.push_back(std::move(*anomaly));
+  }
+
+  // Explaining takes some three times what the items do.
+  [[nodiscard]] Items items_to_explain(std::size_t key, const Budget& budget) const {
+    return keys_->items(key, {.stop = {}, .memory_limit = budget.memory_limit / 4}).items;
+  }
+
+  std::optional<Anomaly> explain_items(std::size_t key, SearchResult found, Budget budget, const Stop& is_overdue) {
+    const Items items = items_to_explain(key, budget);
+    if (items.empty()) return std::nullopt;
+    if (budget.memory_limit != UINT64_MAX) budget.memory_limit -= items.capacity() * sizeof(Item);
+    renumber(found, [&](OperationIndex o) {
+      return static_cast<std::uint32_t>(std::ranges::lower_bound(items, o, {}, &Item::operation) - items.begin());
+    });
+    return explain(history_, view_, items, found, engine_, budget, is_overdue);
+  }
+
+  std::optional<Anomaly> explain_excerpt(std::size_t key, EventIndex died_at, const Budget& budget,
+                                         const Stop& is_overdue) {
+    const auto item = [this](OperationIndex o) { return keys_->item(o).value(); };
+    const auto all_items = [&] { return items_to_explain(key, budget); };
+    const Budget whatever_time{.stop = {}, .memory_limit = budget.memory_limit};
+    // The problem is a temporary, so that its memory is free again for the explanation.
+    const auto excerpt = excerpt_of(
+        history_, view_,
+        {.problem = columns_.compile(keys_->operations(key), whatever_time), .item = item, .all_items = all_items},
+        died_at, engine_, budget);
+    return excerpt ? explain(history_, view_, *excerpt, engine_, budget, is_overdue) : std::nullopt;
   }
 
   void conclude() {
@@ -456,9 +517,10 @@ ColumnEngine column_engine(const AnyModel& model, const History& history, const 
   } else {
     return {};
   }
-  return [&history, rules, which, certify = options.certify](std::span<const OperationIndex> operations,
-                                                             const Budget& budget) {
-    const RegisterProblem problem = compile(history, operations, rules, budget);
+  const auto compile_key = [&history, rules](std::span<const OperationIndex> operations, const Budget& budget) {
+    return compile(history, operations, rules, budget);
+  };
+  const auto search = [which, certify = options.certify](const RegisterProblem& problem, const Budget& budget) {
     if (problem.operations.empty() && problem.unfinished.empty())
       return SearchResult{.kind = VerdictKind::valid, .engine = "none", .reason = {}};
     SearchResult found = search_register(problem, budget, *which, certify ? Witness::always : Witness::if_needed);
@@ -466,11 +528,10 @@ ColumnEngine column_engine(const AnyModel& model, const History& history, const 
       found.prefix = completed_of(problem.operations);
       if (!certify) found.order.clear();
     }
-    for (auto* positions : {&found.order, &found.core}) {
-      for (std::uint32_t& position : *positions) position = problem.operations[position].operation;
-    }
+    renumber(found, [&](std::uint32_t position) { return problem.operations[position].operation; });
     return found;
   };
+  return {.compile = compile_key, .search = search};
 }
 
 // `given` has searches of its own for the model, or is null.

@@ -41,6 +41,12 @@ struct Budget {
   [[nodiscard]] std::string why_stopped() const { return std::string(why ? why() : stopped_by_time); }
 };
 
+// The price of an item, and of every other that asks for the same change of a register.
+struct ItemPrice {
+  std::uint32_t item = none;
+  std::uint32_t price = 0;
+};
+
 struct SearchResult {
   VerdictKind kind = VerdictKind::unknown;
   std::vector<std::uint32_t>
@@ -51,6 +57,9 @@ struct SearchResult {
       none;  // invalid: the completion no configuration survives; the history up to it is already invalid
   std::vector<std::uint32_t>
       core;  // invalid: items that contradict each other by themselves, if the engine knows; else empty
+  std::vector<ItemPrice> prices = {};  // invalid: those of a refutation by prices (register/prices/refutation.hpp)
+  std::uint32_t since = none;          // with prices: the write at which that refutation begins, or none
+  EventIndex legal_before = none;      // unknown: the events before this one have a legal order; none: `order` tells
   std::string engine;
   std::string reason;  // unknown: stopped_by_time, stopped_by_memory, what Budget::why says, or what the engine lacks
   SearchCost cost;

@@ -1,135 +1,169 @@
 #include "alternation.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "facts.hpp"
 #include "models/kv_register.hpp"
-#include "recording.hpp"
-#include "register/counting/shortage.hpp"
+#include "register/prices/refuter.hpp"
 
 namespace faultline {
 
 namespace {
 
-using registers::Shortage;
-
-std::optional<Shortage> shortage_in(const ModelView& model, const Items& items, const Budget& shared) {
-  // A large core uses up the time for shrinking, and is where counting helps most. So its first steps are always made.
-  constexpr std::uint64_t free_polls = 100;
-  std::uint64_t polls = 0;
-  Budget budget = shared;
-  budget.stop = [&] { return ++polls > free_polls && shared.stopped(); };
+// Nullopt unless the items are those of a register, and the budget allows it.
+std::optional<RegisterProblem> as_register(const ModelView& model, const Items& items, const Budget& budget) {
   const bool is_store = model.name == "kv" && kv_is_register(items);
   if (!is_store && model.name != "register" && model.name != "cas-register") return std::nullopt;
-  const RegisterProblem problem = compile(items, model.initial, budget, is_store ? EmptyText::nil : EmptyText::value);
-  if (!problem.unfinished.empty() || zones_apply(problem)) return std::nullopt;
+  RegisterProblem problem = compile(items, model.initial, {.stop = {}, .memory_limit = budget.memory_limit},
+                                    is_store ? EmptyText::nil : EmptyText::value);
+  if (!problem.unfinished.empty()) return std::nullopt;
+  return problem;
+}
+
+std::optional<registers::Refutation> refutation_of(const RegisterProblem& problem, const SearchResult& found,
+                                                   const Budget& shared) {
+  // A large core uses up the time for shrinking, and is where prices help most. So the first steps are always made.
+  constexpr std::uint64_t free_polls = 300, most_polls = 10'000;
+  std::uint64_t polls = 0;
+  const Budget budget{.stop = [&] { return ++polls > most_polls || (polls > free_polls && shared.stopped()); },
+                      .memory_limit = shared.memory_limit};
   registers::Meter meter(budget, [&problem] { return problem.bytes(); });
-  auto shortage = find_shortage(problem, registers::Counted::single_values, meter);
-  return shortage ? shortage : find_shortage(problem, registers::Counted::sets_of_values, meter);
+  std::optional<registers::Refutation> refutation;
+  if (found.prices.empty()) {
+    refutation = registers::find_refutation(problem, found.died_at, meter);
+  } else {
+    refutation = {.prices = registers::by_class(problem, found.prices), .since = found.since, .died_at = found.died_at};
+  }
+  if (!refutation) return std::nullopt;
+  return registers::simplified(problem, std::move(*refutation), meter);
 }
 
-// The last write before the returns at which the core can begin, or none. An acknowledged cas that overlaps it could not
-// be kept (certificate.hpp), and relaxed it would count as one more change for every return.
-std::uint32_t start_before(const ModelView& model, const Items& items, const Shortage& shortage) {
-  constexpr std::size_t most_tried = 1'000;
-  const std::uint32_t first = shortage.returns.front().away;
-  if (first == none) return none;
-  std::size_t tried = 0;
-  for (std::uint32_t i = first + 1; i-- > 0 && tried < most_tried;) {
-    const Item& write = items[i];
-    if (!is_blind(model, write.call) || (i != first && write.completed > items[first].invoked)) continue;
-    ++tried;
-    const auto is_in_the_way = [&](std::uint32_t change) {
-      const Item& cas = items[change];
-      return cas.completed != none && cas.completed > write.invoked && cas.invoked < write.completed &&
-             !is_blind(model, cas.call);
-    };
-    if (std::ranges::none_of(shortage.changes, is_in_the_way)) return i;
+const Value& stored_by(const Call& call) { return call.f == "cas" ? call.input.as_list()[1] : call.input; }
+
+// "1", "1 or 2", "1, 2 or 3"
+std::string any_of_values(const std::vector<Value>& values) {
+  constexpr std::size_t most_named = 6;
+  if (values.size() > most_named) return fmt::format("one of {} values", values.size());
+  std::string text;
+  for (std::size_t i = 0; i < values.size(); ++i) {
+    if (i > 0) text += i + 1 == values.size() ? " or " : ", ";
+    text += shown(values[i]);
   }
-  return none;
+  return text;
 }
 
-// The acknowledged changes keep their deadlines, so that none of them can serve a later return.
-KeptItems kept_for(const ModelView& model, const Items& items, const Shortage& shortage) {
-  KeptItems choice{.kept = std::vector<bool>(items.size(), false), .since = start_before(model, items, shortage)};
-  const EventIndex begin = choice.since == none ? 0 : items[choice.since].invoked;
-  for (const std::uint32_t i : shortage.changes) choice.kept[i] = items[i].completed > begin;
-  for (const std::uint32_t i : shortage.observers()) choice.kept[i] = true;
-  if (choice.since != none) choice.kept[choice.since] = true;
-  return choice;
+std::string alternation_sentence(const Facts& facts, const std::vector<Value>& values, std::size_t timeouts,
+                                 OperationIndex culprit) {
+  const Fact& first = *std::ranges::find_if(facts.all(), &Fact::kept);
+  const Fact& last = *std::ranges::find(facts.all(), culprit, &Fact::operation);
+  const bool is_read = last.call.f == "read" || last.call.f == "get";
+  const std::string ending =
+      is_read ? facts.saw(last) : facts.act(last) + (last.call.failed ? " failed" : " succeeded");
+  std::string counting;
+  if (timeouts == 1) counting = ", even with the one whose outcome is unknown";
+  if (timeouts > 1) counting = fmt::format(", even with all {} whose outcome is unknown", timeouts);
+  return fmt::format(
+      "Between {} and {}, {} would have to change to {} more often than operations can have written {}{}. None is left "
+      "when {}.",
+      place(facts.history(), first.invoked), facts.where(last), facts.key_name("the register"), any_of_values(values),
+      values.size() == 1 ? "it" : "them", counting, ending);
 }
 
-class AlternationSentence {
- public:
-  AlternationSentence(const Facts& facts, const Items& items, const Shortage& shortage, const Value& initial)
-      : facts_(facts), items_(items), shortage_(shortage), initial_(initial) {}
+bool has_unknown_outcome(const History& history, const Item& item) {
+  const Outcome outcome = history.outcome(item.operation);
+  return outcome == Outcome::info || outcome == Outcome::open;
+}
 
-  [[nodiscard]] std::string text() const {
-    const Shortage::Return &first = shortage_.returns.front(), &last = shortage_.returns.back();
-    const Call& back = items_[first.back].call;
-    const std::string value = shown(back.f == "cas" ? back.input.as_list()[0] : back.output);
-    return fmt::format("On {} occasions, clients saw {} change to {}, but {}. The first time, {}. The last time, {}.",
-                       shortage_.returns.size(), facts_.key_name("the register"), value, too_few(value), told(first),
-                       told(last));
+// The core, after as many open writes of the value as it could use.
+Items with_spare_writes(const ModelView& model, const Items& core, const Value& value) {
+  const auto spare = static_cast<EventIndex>(core.size());
+  const Call write{.f = model.name == "kv" ? "put" : "write", .input = value, .output = {}, .result_known = false};
+  Items items;
+  for (EventIndex i = 0; i < spare; ++i) items.push_back({.operation = core[i].operation, .invoked = i, .call = write});
+  for (Item item : core) {
+    item.invoked += spare;
+    if (item.completed != none) item.completed += spare;
+    item.version = unversioned;
+    items.push_back(std::move(item));
   }
-
- private:
-  [[nodiscard]] std::string too_few(const std::string& value) const {
-    const std::size_t count = shortage_.usable.size();
-    const auto open = static_cast<std::size_t>(
-        std::ranges::count_if(shortage_.usable, [this](std::uint32_t i) { return items_[i].completed == none; }));
-    const std::string some = count == 1 ? "only one operation" : fmt::format("only {} operations", count);
-    const std::string subject = count == 0 ? "no operation" : some;
-    const std::string counting = open == 0 ? "" : fmt::format(", including {} whose outcome is unknown", open);
-    if (shortage_.links.empty())
-      return fmt::format("{} can have written {} at those times{}", subject, value, counting);
-    std::vector<std::string> others;
-    others.reserve(shortage_.links.size());
-    for (const std::uint32_t link : shortage_.links) others.push_back(shown(items_[link].call.input.as_list()[0]));
-    return fmt::format(
-        "{} can have led there at those times{}: by writing {}, or by writing {} for a cas to go on from", subject,
-        counting, value, fmt::join(others, " or "));
-  }
-
-  [[nodiscard]] std::string told(const Shortage::Return& one) const {
-    if (one.away == none) return fmt::format("the initial value was {} and then {}", shown(initial_), told(one.back));
-    return fmt::format("{} and then {}", told(one.away), told(one.back));
-  }
-
-  [[nodiscard]] std::string told(std::uint32_t i) const {
-    const Fact& fact = *std::ranges::lower_bound(facts_.all(), items_[i].invoked, {}, &Fact::invoked);
-    return fact.call.f == "read" || fact.call.f == "get" ? facts_.saw(fact) : facts_.act(fact) + " succeeded";
-  }
-
-  const Facts& facts_;
-  const Items& items_;
-  const Shortage& shortage_;
-  const Value& initial_;
-};
+  return items;
+}
 
 }  // namespace
 
-std::optional<Anomaly> explain_alternation(const History& history, const ModelView& model, const Items& items,
-                                           const Engine& engine, const Budget& budget) {
-  const auto shortage = shortage_in(model, items, budget);
-  if (!shortage || shortage->returns.size() < registers::least_alternating_returns) return std::nullopt;
-  const KeptItems choice = kept_for(model, items, *shortage);
-  const Items core = relaxed(model, items, choice, budget.stop);
+std::optional<PricedCore> priced_core(const History& history, const ModelView& model, const Items& items,
+                                      const SearchResult& found, const Budget& budget) {
+  const auto problem = as_register(model, items, budget);
+  if (!problem || zones_apply(*problem)) return std::nullopt;
+  const auto refutation = refutation_of(*problem, found, budget);
+  if (!refutation) return std::nullopt;
+  KeptItems choice{.kept = std::vector<bool>(items.size())};
+  for (std::size_t i = 0; i < items.size(); ++i) choice.kept[i] = items[i].invoked < refutation->died_at;
+  if (refutation->since != none) choice = starting_at(model, items, std::move(choice), refutation->since);
+  PricedCore priced;
+  priced.core = {.items = relaxed(model, items, choice),
+                 .since = choice.since == none ? none : items[choice.since].operation,
+                 .doubt = "it was refuted by counting the timeouts, which keeps every operation in between"};
+  priced.culprit = std::ranges::find(items, refutation->died_at, &Item::completed)->operation;
+  std::set<registers::OpenClass> listed;
+  std::set<Value> values;
+  for (const Item& item : priced.core.items) {
+    const auto position = std::ranges::lower_bound(items, item.invoked, {}, &Item::invoked) - items.begin();
+    const auto price = refutation->prices.find(registers::OpenClass::of(problem->operations[position]));
+    if (item.completed != none || price == refutation->prices.end() || price->second == 0) continue;
+    if (listed.insert(price->first).second) priced.prices.emplace_back(item.operation, price->second);
+    values.insert(stored_by(item.call));
+    priced.timeouts += has_unknown_outcome(history, item) ? 1 : 0;
+  }
+  priced.values.assign(values.begin(), values.end());
+  if (priced.prices.empty()) return std::nullopt;  // No open operation runs out, so this is an ordinary violation.
+  return priced;
+}
+
+Anomaly explain_priced(const History& history, const PricedCore& priced) {
+  const Core& core = priced.core;
   Anomaly anomaly;
-  anomaly.key = history.key(items.front().invoked);
+  anomaly.key = history.key(core.items.front().invoked);
   anomaly.name = "alternating-values";
-  anomaly.culprit = items[shortage->returns.back().back].operation;
-  anomaly.since = choice.since == none ? none : items[choice.since].operation;
-  anomaly.doubt = "it was found by counting, which keeps every operation that it counts";
-  for (const Item& item : core) (item.completed == none ? anomaly.context : anomaly.core).push_back(item.operation);
-  const Facts facts(history, items, {.operations = anomaly.core, .since = anomaly.since, .context = anomaly.context});
-  anomaly.sentence = AlternationSentence(facts, items, *shortage, model.initial).text();
-  return with_recording_remark(history, model, items, core, std::move(anomaly), engine, budget);
+  anomaly.culprit = priced.culprit;
+  anomaly.since = core.since;
+  anomaly.doubt = core.doubt;
+  for (const Item& item : core.items)
+    (item.completed == none ? anomaly.context : anomaly.core).push_back(item.operation);
+  const Facts facts(history, core.items, {.operations = anomaly.core});
+  anomaly.sentence = alternation_sentence(facts, priced.values, priced.timeouts, priced.culprit);
+  return anomaly;
+}
+
+Anomaly with_alternation_named(const History& history, const ModelView& model, const Core& core, const Engine& engine,
+                               const Budget& budget, Anomaly anomaly) {
+  constexpr std::size_t least_returns = 3;
+  if (!core.one_minimal || !as_register(model, core.items, budget)) return anomaly;
+  std::map<Value, std::size_t> seen;
+  for (const Item& item : core.items) {
+    if (item.completed == none || item.call.failed || is_blind(model, item.call)) continue;
+    ++seen[item.call.f == "cas" ? item.call.input.as_list()[0] : item.call.output];
+  }
+  for (const auto& [value, times] : seen) {
+    if (times < least_returns) continue;
+    const Budget step{.stop = budget.stop, .memory_limit = budget.memory_limit, .kind_only = true};
+    if (engine(with_spare_writes(model, core.items, value), step).kind != VerdictKind::valid) continue;
+    std::size_t timeouts = 0;
+    for (const Item& item : core.items)
+      timeouts += has_unknown_outcome(history, item) && stored_by(item.call) == value ? 1 : 0;
+    anomaly.name = "alternating-values";
+    anomaly.culprit = std::ranges::find(core.items, core.last_completion(), &Item::completed)->operation;
+    const Facts facts(history, core.items, {.operations = anomaly.core});
+    anomaly.sentence = alternation_sentence(facts, {value}, timeouts, anomaly.culprit);
+    break;
+  }
+  return anomaly;
 }
 
 }  // namespace faultline

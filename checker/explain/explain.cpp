@@ -28,10 +28,11 @@ constexpr std::size_t max_classified = 1'000;
 class Explainer {
  public:
   Explainer(const History& history, const ModelView& model, const Items& items, const Core& core, const Engine& engine,
-            const Budget& budget, Stop is_overdue)
+            const Budget& budget, Stop is_overdue, const KeyExcerpt* excerpt = nullptr)
       : history_(history),
         model_(model),
         all_(items),
+        unbroken_(excerpt == nullptr ? items : excerpt->window),
         core_(core),
         engine_(engine),
         budget_(budget),
@@ -147,7 +148,7 @@ class Explainer {
     Facts::Core shrunk{.operations = anomaly_.core, .since = anomaly_.since, .context = anomaly_.context};
     if (prefix_known_ && anomaly_.one_minimal) {
       shrunk.was_right_before = [this](OperationIndex read, EventIndex by) {
-        return was_right_before(model_, all_, core_, read, by, engine_, budget_);
+        return was_right_before(model_, unbroken_, core_, read, by, engine_, budget_);
       };
     }
     const Facts facts(history_, all_, shrunk);
@@ -312,6 +313,7 @@ class Explainer {
   const History& history_;
   const ModelView& model_;
   const Items& all_;
+  const Items& unbroken_;  // Those that a search can be given: an excerpt has gaps outside its window.
   const Core& core_;
   const Engine& engine_;
   const Budget& budget_;
@@ -326,9 +328,8 @@ class Explainer {
 // This is a core that keeps the acknowledged cas operations instead, if the anomaly may be about them.
 std::optional<Core> core_with_relaxed_cas(const History& history, const ModelView& model, const Items& items,
                                           const Core& core, const Anomaly& anomaly, const Engine& engine,
-                                          const Budget& budget) {
+                                          const Budget& budget, Focus focus) {
   if (!core.one_minimal) return std::nullopt;
-  Focus focus;
   for (const Item& item : core.items) {
     if (item.call.f != "cas" || item.completed != none || history.outcome(item.operation) != Outcome::ok) continue;
     const bool is_named = item.operation == anomaly.culprit || item.operation == anomaly.contradicted;
@@ -340,31 +341,68 @@ std::optional<Core> core_with_relaxed_cas(const History& history, const ModelVie
   return shrink(model, begun_before(model, items, core.last_completion()), refuted, engine, budget, focus);
 }
 
-}  // namespace
+struct Shrunk {
+  Core core;
+  Anomaly anomaly;
+};
 
-Anomaly explain(const History& history, const ModelView& model, const Items& items, const SearchResult& found,
-                const Engine& engine, const Budget& budget, const Stop& is_overdue) {
-  FL_ASSERT(found.kind == VerdictKind::invalid && !items.empty());
-  // An engine that has counted names its operations, and no search could shrink them.
-  const auto alternation = [&] { return explain_alternation(history, model, items, engine, budget); };
-  if (auto counted = found.core.size() > 3 ? alternation() : std::nullopt) return std::move(*counted);
-  SearchResult suspected = found;
-  if (model.name == "register" || model.name == "cas-register") {
-    if (auto widest = widest_stale_read(history, items); !widest.empty()) suspected.core = std::move(widest);
-  }
-  if (suspected.core.empty()) suspected.died_at = first_failure(model, items, found.died_at, engine, budget);
-  Core core = shrink(model, items, suspected, engine, budget);
-  Anomaly anomaly = Explainer(history, model, items, core, engine, budget, is_overdue).run();
-  if (auto other = core_with_relaxed_cas(history, model, items, core, anomaly, engine, budget);
+// `excerpt` is null if the items are all those of the key.
+Shrunk shrink_and_name(const History& history, const ModelView& model, const Items& items,
+                       const SearchResult& suspected, const Engine& engine, const Budget& budget,
+                       const Stop& is_overdue, const KeyExcerpt* excerpt) {
+  const Focus focus{.earliest_start = excerpt == nullptr ? none : excerpt->start};
+  Core core = shrink(model, items, suspected, engine, budget, focus);
+  Anomaly anomaly = Explainer(history, model, items, core, engine, budget, is_overdue, excerpt).run();
+  if (auto other = core_with_relaxed_cas(history, model, items, core, anomaly, engine, budget, focus);
       other && other->one_minimal) {
-    Anomaly clearer = Explainer(history, model, items, *other, engine, budget, is_overdue).run();
+    Anomaly clearer = Explainer(history, model, items, *other, engine, budget, is_overdue, excerpt).run();
     if (anomaly.name == "no-legal-order" || clearer.name == anomaly.name) {
       core = std::move(*other);
       anomaly = std::move(clearer);
     }
   }
-  if (auto counted = anomaly.name == "no-legal-order" ? alternation() : std::nullopt) return std::move(*counted);
-  return with_recording_remark(history, model, items, core.items, std::move(anomaly), engine, budget);
+  if (anomaly.name == "no-legal-order")
+    anomaly = with_alternation_named(history, model, core, engine, budget, std::move(anomaly));
+  return {.core = std::move(core), .anomaly = std::move(anomaly)};
+}
+
+// The verifier repeats the search for the prefix. Where that was too hard, prices may make a proof that it can follow.
+bool is_hard_to_confirm(const Shrunk& shrunk) {
+  constexpr std::size_t most_easy = 12;  // operations; such a core may simply have no legal beginning
+  return shrunk.anomaly.prefix.empty() && shrunk.core.items.size() > most_easy;
+}
+
+}  // namespace
+
+Anomaly explain(const History& history, const ModelView& model, const Items& items, const SearchResult& found,
+                const Engine& engine, const Budget& budget, const Stop& is_overdue) {
+  FL_ASSERT(found.kind == VerdictKind::invalid && !items.empty());
+  const auto finished = [&](const Core& core, Anomaly anomaly) {
+    return with_recording_remark(history, model, items, core.items, std::move(anomaly), engine, budget);
+  };
+  // If one timeout is all that runs out, this is an ordinary stale read or inversion, and a small core explains it better.
+  auto priced = found.prices.empty() ? std::nullopt : priced_core(history, model, items, found, budget);
+  if (priced && priced->timeouts > 1) return finished(priced->core, explain_priced(history, *priced));
+  SearchResult suspected = found;
+  if (model.name == "register" || model.name == "cas-register") {
+    if (auto widest = widest_stale_read(history, items); !widest.empty()) suspected.core = std::move(widest);
+  }
+  if (suspected.core.empty()) suspected.died_at = first_failure(model, items, found.died_at, engine, budget);
+  Shrunk shrunk = shrink_and_name(history, model, items, suspected, engine, budget, is_overdue, nullptr);
+  if (is_hard_to_confirm(shrunk)) {
+    if (found.prices.empty()) priced = priced_core(history, model, items, suspected, budget);
+    if (priced) return finished(priced->core, explain_priced(history, *priced));
+  }
+  return finished(shrunk.core, std::move(shrunk.anomaly));
+}
+
+std::optional<Anomaly> explain(const History& history, const ModelView& model, const KeyExcerpt& excerpt,
+                               const Engine& engine, const Budget& budget, const Stop& is_overdue) {
+  const SearchResult suspected{.kind = VerdictKind::invalid, .died_at = excerpt.died_at, .core = excerpt.suspects};
+  Shrunk shrunk = shrink_and_name(history, model, excerpt.items, suspected, engine, budget, is_overdue, &excerpt);
+  if (is_hard_to_confirm(shrunk) && !budget.stopped()) return std::nullopt;
+  return with_recording_remark(history, model, excerpt.items, shrunk.core.items, std::move(shrunk.anomaly), engine,
+                               budget, &excerpt);
 }
 
 Anomaly explain_core(const History& history, const ModelView& model, const Items& items, const Core& core,

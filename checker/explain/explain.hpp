@@ -8,7 +8,7 @@
 
 #include <faultline/explain.hpp>
 
-#include "shrink.hpp"
+#include "key_excerpt.hpp"
 
 namespace faultline {
 
@@ -17,6 +17,9 @@ namespace faultline {
 // find is left out too.
 Anomaly explain(const History& history, const ModelView& model, const Items& items, const SearchResult& found,
                 const Engine& engine, const Budget& budget, const Stop& is_overdue = {});
+// The same from an excerpt of a long key. Nullopt if its core is too hard to confirm, and there is time for another.
+std::optional<Anomaly> explain(const History& history, const ModelView& model, const KeyExcerpt& excerpt,
+                               const Engine& engine, const Budget& budget, const Stop& is_overdue = {});
 // The same for a core that has been chosen already. REQUIRES: it is a relaxation of `items` without a legal order.
 Anomaly explain_core(const History& history, const ModelView& model, const Items& items, const Core& core,
                      const Engine& engine, const Budget& budget);

@@ -85,7 +85,7 @@ bool is_plain(std::string_view f) { return f != "try_acquire" && f != "delete" &
 class Recording {
  public:
   Recording(const History& history, const ModelView& model, const Items& items, const Items& core,
-            const Anomaly& anomaly, const Engine& engine, const Budget& budget)
+            const Anomaly& anomaly, const Engine& engine, const Budget& budget, const KeyExcerpt* excerpt)
       : history_(history),
         model_(model),
         items_(items),
@@ -93,6 +93,7 @@ class Recording {
         anomaly_(anomaly),
         engine_(engine),
         budget_(budget),
+        excerpt_(excerpt),
         functions_(functions_of(model.name)) {}
 
   struct Addition {
@@ -110,6 +111,11 @@ class Recording {
   }
 
  private:
+  struct Doubt {
+    Item item;  // as if it had been recorded as info
+    Value error;
+  };
+
   VerdictKind judge(const Engine& engine, const Items& items) const {
     std::uint64_t polls = 0;
     const std::uint64_t limit = 200 + std::min<std::uint64_t>(items.size() / 10, 2'000) + items.size() / 100;
@@ -120,17 +126,22 @@ class Recording {
   }
   VerdictKind judge(const Items& items) const { return judge(engine_, items); }
 
+  // The verdict on all items of the key after a change. Those of a long key are made only now.
+  VerdictKind judge_key(const Engine& engine, const std::function<Items(const Items&)>& changed) const {
+    if (excerpt_ == nullptr) return judge(engine, changed(items_));
+    if (!all_items_) all_items_ = excerpt_->all_items();
+    return all_items_->empty() ? VerdictKind::unknown : judge(engine, changed(*all_items_));
+  }
+  VerdictKind judge_key_with(const std::vector<Doubt>& doubts) const {
+    return judge_key(engine_, [&](const Items& items) { return with(items, doubts); });
+  }
+
   // "the history has", "the operations on x have"
   std::string subject() const {
     return anomaly_.key.is_null() ? "the history has" : fmt::format("the operations on {} have", bare(anomaly_.key));
   }
 
   // --- answers that were lost ------------------------------------------------------------------------------
-
-  struct Doubt {
-    Item item;  // as if it had been recorded as info
-    Value error;
-  };
 
   // What a failed operation gives as the reason, if that does not prove that it had no effect.
   std::optional<Value> lost_answer(OperationIndex o) const {
@@ -218,9 +229,9 @@ class Recording {
     const std::vector<Doubt> all = doubts();
     if (all.empty() || judge(with(core_, all)) != VerdictKind::valid) return "";
     std::vector<Doubt> named = fewest(all);
-    VerdictKind whole = judge(with(items_, named));
+    VerdictKind whole = judge_key_with(named);
     if (whole != VerdictKind::valid && named.size() < all.size()) {
-      whole = judge(with(items_, all));
+      whole = judge_key_with(all);
       if (whole == VerdictKind::valid) named = all;
     }
     const std::string_view advice = "record such outcomes as info";
@@ -366,7 +377,7 @@ class Recording {
     if (functions_.empty() || scalars(model_.initial).size() > most_initial) return "";
     const auto pair = confused();
     if (!pair) return "";
-    const VerdictKind whole = judge(alike(items_));
+    const VerdictKind whole = judge_key(engine_, [this](const Items& items) { return alike(items); });
     if (whole != VerdictKind::valid && judge(alike(core_)) != VerdictKind::valid) return "";
     const std::string made =
         pair->maker == nullptr ? fmt::format("The initial value {}is {}",
@@ -392,7 +403,9 @@ class Recording {
         const auto model = make_model(model_.name, {.initial = value});
         if (value.is_null() || !model.ok()) continue;
         const auto engine = make_engine(model.value(), "auto");
-        if (!engine.ok() || judge(engine.value(), items_) != VerdictKind::valid) continue;
+        if (!engine.ok()) continue;
+        if (excerpt_ != nullptr && judge(engine.value(), excerpt_->window) == VerdictKind::invalid) continue;
+        if (judge_key(engine.value(), [](const Items& items) { return items; }) != VerdictKind::valid) continue;
         const std::string option = value.is_integer() ? fmt::format("--initial {}", value.as_integer()) : "--initial";
         return fmt::format("If {} was the initial value, pass {}: then {} a legal order.", shown(value), option,
                            subject());
@@ -406,11 +419,13 @@ class Recording {
     for (const Item& read : core_.size() <= most_tried ? std::span<const Item>(core_) : std::span<const Item>()) {
       const bool is_named = read.operation == anomaly_.culprit || read.operation == anomaly_.contradicted;
       if (is_named || read.completed == none || !model_.observer(read.call) || budget_.stopped()) continue;
-      Items rest = items_;
+      // A search of all of a long key would cost as much again as its verdict did.
+      Items rest = excerpt_ == nullptr ? items_ : excerpt_->window;
       std::erase_if(rest, [&](const Item& item) { return item.operation == read.operation; });
       if (judge(rest) != VerdictKind::valid) continue;
+      const std::string rest_has = excerpt_ == nullptr ? subject() : "the operations around the two have";
       return fmt::format("The {} by client {} ({}) may be the wrong one instead: without it, {} a legal order.",
-                         escape_controls(read.call.f), client_text(history_, read.invoked), place_of(read), subject());
+                         escape_controls(read.call.f), client_text(history_, read.invoked), place_of(read), rest_has);
     }
     return "";
   }
@@ -422,6 +437,8 @@ class Recording {
   const Anomaly& anomaly_;
   const Engine& engine_;
   const Budget& budget_;
+  const KeyExcerpt* const excerpt_;
+  mutable std::optional<Items> all_items_;  // of an excerpt's key, once a question has needed them
   const std::span<const FunctionSpec> functions_;
 };
 
@@ -448,8 +465,8 @@ bool is_of_live_run(const History& history) {
 }
 
 Anomaly with_recording_remark(const History& history, const ModelView& model, const Items& items, const Items& core,
-                              Anomaly anomaly, const Engine& engine, const Budget& budget) {
-  const auto [sentence, is_hint] = Recording(history, model, items, core, anomaly, engine, budget).remark();
+                              Anomaly anomaly, const Engine& engine, const Budget& budget, const KeyExcerpt* excerpt) {
+  const auto [sentence, is_hint] = Recording(history, model, items, core, anomaly, engine, budget, excerpt).remark();
   anomaly.sentence += sentence;
   anomaly.has_recording_hint = is_hint;
   return anomaly;

@@ -7,14 +7,15 @@
 
 #include <string>
 
-#include "shrink.hpp"
+#include "key_excerpt.hpp"
 
 namespace faultline {
 
 // Adds a sentence to the anomaly's own, if there is one to add. `items` are those of the key, `core` those that the
-// anomaly was explained with.
+// anomaly was explained with. If `excerpt` is not null, `items` are only those that it has.
 Anomaly with_recording_remark(const History& history, const ModelView& model, const Items& items, const Items& core,
-                              Anomaly anomaly, const Engine& engine, const Budget& budget);
+                              Anomaly anomaly, const Engine& engine, const Budget& budget,
+                              const KeyExcerpt* excerpt = nullptr);
 
 // Whether a live run of Faultline recorded the history. Its keys begin empty, and it has no option --initial.
 bool is_of_live_run(const History& history);

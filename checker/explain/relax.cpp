@@ -239,6 +239,18 @@ bool settles(const ModelView& model, const Call& call, bool holds_nil) {
   return (locks || found_nothing) && !model.refusal({}, {}, call);
 }
 
+KeptItems starting_at(const ModelView& model, const Items& items, KeptItems choice, std::uint32_t start) {
+  const Item& begin = items[start];
+  for (std::uint32_t i = 0; i < items.size(); ++i) {
+    const bool after = items[i].invoked > begin.completed;
+    const bool beside = items[i].completed > begin.invoked && is_blind(model, items[i].call);
+    choice.kept[i] = choice.kept[i] && (after || beside);
+  }
+  choice.kept[start] = true;
+  choice.since = start;
+  return choice;
+}
+
 Items relaxed(const ModelView& model, const Items& items, const KeptItems& choice, const Stop& stop) {
   const EventIndex begin = choice.since == none ? 0 : items[choice.since].invoked;
   Items kept, loose;

@@ -28,6 +28,9 @@ bool may_hold_nil(const ModelView& model, const Items& items);
 // True for a call that settles and is legal in every state: it can be put in front of anything.
 bool is_blind(const ModelView& model, const Call& call);
 
+// The choice with this start. It keeps what was invoked after the start had returned, and what can be put in front of it.
+KeptItems starting_at(const ModelView& model, const Items& items, KeptItems choice, std::uint32_t start);
+
 // The kept items as they are, the relaxed ones that matter as open; by invocation. REQUIRES: kept items invoked before
 // `since` had returned are blind.
 // After `stop`, relaxed operations may stay that are of no use.

@@ -38,6 +38,8 @@ class Shrinker {
   Core run() {
     for (const Item& item : items_)
       choice_.kept.push_back(!std::ranges::binary_search(focus_.relaxed_first, item.operation));
+    const auto earliest = std::ranges::find(items_, focus_.earliest_start, &Item::operation);
+    if (focus_.earliest_start != none) choice_ = starting_at(static_cast<std::uint32_t>(earliest - items_.begin()));
     choose_start();
     halve();
     advance_start();
@@ -101,7 +103,7 @@ class Shrinker {
   }
 
   bool accept(KeptItems choice) {
-    const bool accepted = ask(choice) == Answer::accepted;
+    const bool accepted = has_context(choice) && ask(choice) == Answer::accepted;
     if (!accepted) return false;
     choice_ = std::move(choice);
     accepted_ = std::exchange(asked_, {});
@@ -125,17 +127,20 @@ class Shrinker {
     return repeated > most_repeated;
   }
 
-  // Kept with this start: what was invoked after it returned, and what can be put in front of it.
-  [[nodiscard]] KeptItems starting_at(std::uint32_t start) const {
-    KeptItems choice{.kept = choice_.kept, .since = start};
-    const Item& begin = items_[start];
+  // Whether the items have all that the context of this choice needs.
+  [[nodiscard]] bool has_context(const KeptItems& choice) const {
+    if (focus_.earliest_start == none) return true;
+    if (choice.since != none) return items_[choice.since].operation >= focus_.earliest_start;
+    std::size_t kept = 0;
     for (std::uint32_t i = 0; i < items_.size(); ++i) {
-      const bool after = items_[i].invoked > begin.completed;
-      const bool beside = items_[i].completed > begin.invoked && is_blind(model_, items_[i].call);
-      choice.kept[i] = choice.kept[i] && (after || beside);
+      if (!choice.kept[i] || items_[i].completed == none) continue;
+      if (items_[i].call.failed || ++kept > Focus::most_without_start) return false;
     }
-    choice.kept[start] = true;
-    return choice;
+    return true;
+  }
+
+  [[nodiscard]] KeptItems starting_at(std::uint32_t start) const {
+    return faultline::starting_at(model_, items_, choice_, start);
   }
 
   void choose_start() {
@@ -225,7 +230,7 @@ class Shrinker {
     if (choice_.since == none || spent()) return;
     KeptItems choice = choice_;
     choice.since = none;
-    if (!has_many_ways(choice)) accept(std::move(choice));
+    if (has_context(choice) && !has_many_ways(choice)) accept(std::move(choice));
   }
 
   // Relaxes single operations of the small history. True if each was tried and made it legal.

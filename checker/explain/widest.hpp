@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "problem.hpp"
+#include "register/register.hpp"
 
 namespace faultline {
 
@@ -13,5 +13,7 @@ namespace faultline {
 // as can be; as indices into items, by invocation. Empty if there is none. Such a core has no legal order: v is gone when the read
 // begins and cannot come back. Near-linear.
 std::vector<std::uint32_t> widest_stale_read(const History& history, const Items& items);
+// The same as positions in the problem.
+std::vector<std::uint32_t> widest_stale_read(const History& history, const RegisterProblem& problem);
 
 }  // namespace faultline

@@ -19,6 +19,10 @@
 // admit no legal order, the history admits none. Kept writes that did not begin after w may stay as well: they can be
 // put in front of w. Relaxation is explained in explain.hpp.
 //
+// `prices` shorten the search of a register's core that has many open operations in its context. No legal order has ever
+// used open operations for a higher sum than those invoked so far are worth, so it is enough that no order obeys this one
+// limit. That holds for any prices, so they need no trust. The verifier's search is in proof/counting/priced_sweep.hpp.
+//
 // `verify` shares only the history and the models with the rest of the checker; it derives afresh what each operation
 // means.
 #pragma once
@@ -28,6 +32,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <faultline/checker.hpp>
@@ -46,6 +51,8 @@ struct KeyProof {
   std::vector<OperationIndex> core;     // invalid only
   std::vector<OperationIndex> context;  // invalid only: relaxed operations that can make a difference
   OperationIndex since = none;          // invalid only: see above; a member of core, or none
+  // Invalid only: each is the price of an operation of the context, and of all that ask for the same change.
+  std::vector<std::pair<OperationIndex, std::uint32_t>> prices = {};
 
   friend bool operator==(const KeyProof&, const KeyProof&) = default;
 };

@@ -7,6 +7,7 @@
 //    {"key":"z","verdict":"unknown"}]}
 //
 // Before "events" there may be "returns":"previous", "least_first":true and "capacity":N, where the verdict rests on them.
+// An invalid key of a register may end with "prices":[[operation,price],…].
 // A valid `mvcc` certificate has version 2: its "causes" leave out no revision but those of other clients.
 //
 // Operations are numbered from 0 in the order of their invocations. Values beyond JSON's own kinds are written as an
@@ -169,6 +170,10 @@ void append_key(std::string& out, const KeyProof& proof) {
   }
   if (proof.kind != VerdictKind::unknown) append_numbers(out, "order", proof.order);
   if (proof.since != none) out += fmt::format(",\"since\":{}", proof.since);
+  std::vector<std::string> prices;
+  prices.reserve(proof.prices.size());
+  for (const auto& [operation, price] : proof.prices) prices.push_back(fmt::format("[{},{}]", operation, price));
+  if (!prices.empty()) out += fmt::format(",\"prices\":[{}]", fmt::join(prices, ","));
   out += '}';
 }
 
@@ -310,6 +315,18 @@ class Fields {
     for (const Json& item : field) operations.push_back(static_cast<OperationIndex>(number(item, name, none - 1)));
     return operations;
   }
+  std::vector<std::pair<OperationIndex, std::uint32_t>> take_prices(const std::string& name) {
+    const Json& field = take(name);
+    const auto is_pair = [](const Json& item) { return item.is_array() && item.size() == 2; };
+    if (!field.is_array() || !std::all_of(field.begin(), field.end(), is_pair))
+      throw Malformed{fmt::format("{}: \"{}\": expected a list of pairs [operation, price]", place_, name)};
+    std::vector<std::pair<OperationIndex, std::uint32_t>> prices;
+    for (const Json& pair : field) {
+      const auto operation = static_cast<OperationIndex>(number(pair[0], name, none - 1));
+      prices.emplace_back(operation, static_cast<std::uint32_t>(number(pair[1], name, UINT32_MAX)));
+    }
+    return prices;
+  }
   // One of the named alternatives, by position.
   std::size_t take_choice(const std::string& name, std::initializer_list<std::string_view> choices) {
     const std::string text = take_text(name);
@@ -403,6 +420,7 @@ KeyProof key_from(const Json& json, std::size_t index) {
     if (fields.take_if_present("since") != nullptr) {
       proof.since = static_cast<OperationIndex>(Fields(json, place).take_number("since", none - 1));
     }
+    if (fields.has("prices")) proof.prices = fields.take_prices("prices");
   }
   if (proof.kind != VerdictKind::unknown) proof.order = fields.take_operations("order");
   fields.finish();

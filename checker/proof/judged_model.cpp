@@ -44,6 +44,7 @@ JudgedModel judged(const AnyModel& model, const Value& initial, const History& h
     return value_returns_too_often(items, kind, kv_initial(model).value_or(initial)) ||
            with_concrete(model, [&](const auto& m) { return counts_out(m, items, initial); });
   };
+  judged.initial = kv_initial(model).value_or(initial);
   return judged;
 }
 

@@ -28,6 +28,7 @@ struct JudgedModel {
   std::function<BruteForceResult(const Items&, std::uint64_t max_steps, const Stop&)> search;
   // Cores of some objects hold all that may have changed them: often too much to search, never too much to count.
   std::function<bool(const Items&)> proves_itself;
+  Value initial = {};  // of a register, or of a key of a kv store
 };
 
 // The model a certificate is about, as it judges this history (plain.hpp). The error is bad_input: there is none of that name.

@@ -14,6 +14,7 @@
 #include <unordered_set>
 
 #include "bystanders.hpp"
+#include "counting/priced_sweep.hpp"
 #include "cumulative/cumulative.hpp"
 #include "digest.hpp"
 #include "duties.hpp"
@@ -263,26 +264,40 @@ class Verifier {
       last_return = std::max(last_return, duties_.of(operation).returned);
     }
     const EventIndex begin = proof.since == none ? 0 : history_.invoked(proof.since);
-    std::vector<OperationIndex> relaxed;
-    std::vector<Call> calls;
     const std::uint32_t key = duties_.key_id(core.front());
-    for (OperationIndex o = 0; o < history_.operation_count() && history_.invoked(o) < last_return; ++o) {
-      if (duties_.key_id(o) != key || std::binary_search(core.begin(), core.end(), o)) continue;
-      const Duty duty = duties_.of(o);
-      if (duty.obligation == Obligation::nothing || duty.returned < begin || duty.call.failed) continue;
-      Call call = without_result(duty.call);
-      if (model_.observer(call)) continue;
-      relaxed.push_back(o);
-      calls.push_back(std::move(call));
+    // The call without its result, if the operation is a relaxed change.
+    const auto relaxed = [&](OperationIndex o) -> std::optional<Call> {
+      if (duties_.key_id(o) != key || std::binary_search(core.begin(), core.end(), o)) return std::nullopt;
+      Duty duty = duties_.of(o);
+      if (duty.obligation == Obligation::nothing || duty.returned < begin || duty.call.failed) return std::nullopt;
+      Call call = without_result(std::move(duty.call));
+      if (model_.observer(call)) return std::nullopt;
+      return call;
+    };
+    const auto is_in_time = [&](OperationIndex o) {
+      return o < history_.operation_count() && history_.invoked(o) < last_return;
+    };
+    // A long key has millions of writes, and Bystanders looks only at which types of values they have.
+    std::vector<Call> calls;
+    std::set<std::pair<std::string_view, Value::Kind>> written;
+    std::vector<bool> is_relaxed;
+    for (OperationIndex o = 0; is_in_time(o); ++o) {
+      std::optional<Call> call = relaxed(o);
+      is_relaxed.push_back(call.has_value());
+      if (!call) continue;
+      const bool is_write = call->f == "write" || call->f == "put";
+      if (!is_write || written.emplace(call->f, call->input.kind()).second) calls.push_back(std::move(*call));
     }
     const Bystanders bystanders(model_.kind, certificate_.initial, kept, calls);
     const std::set<OperationIndex> context(proof.context.begin(), proof.context.end());
     std::map<std::pair<std::string_view, Value>, std::size_t> used;
-    for (std::size_t i = 0; i < relaxed.size(); ++i) {
-      if (used[bystanders.kind(calls[i])]++ >= bystanders.uses(calls[i])) continue;
-      if (context.contains(relaxed[i])) continue;
+    for (OperationIndex o = 0; o < is_relaxed.size(); ++o) {
+      if (!is_relaxed[o]) continue;
+      const Call call = without_result(duties_.of(o).call);
+      const std::size_t uses = bystanders.uses(call);
+      if (uses == 0 || used[bystanders.kind(call)]++ >= uses || context.contains(o)) continue;
       return fmt::format("{} may have happened and could make a difference, but is not in the context",
-                         numbered(duties_, relaxed[i]));
+                         numbered(duties_, o));
     }
     return std::nullopt;
   }
@@ -300,6 +315,7 @@ class Verifier {
     }
     std::sort(items.begin(), items.end(), [](const Item& a, const Item& b) { return a.invoked < b.invoked; });
     if (auto objection = judge_prefix(proof, items)) return objection;
+    if (!proof.prices.empty()) return search_with_prices(proof, items);
     constexpr std::uint64_t few_steps = 10'000;
     const bool evident = proof.order.empty() && model_.proves_itself(items);
     const std::uint64_t max_steps = evident ? std::min(few_steps, options_.max_steps) : options_.max_steps;
@@ -327,6 +343,23 @@ class Verifier {
                                        [&](std::uint32_t i) { return completed(items[i].operation); });
     if (claimed == longest) return std::nullopt;
     return fmt::format("the longest legal prefix places {} operations of the core, not {}", longest, claimed);
+  }
+
+  Objection search_with_prices(const KeyProof& proof, const Items& items) {
+    if (!proof.order.empty()) return "a core with prices claims no longest prefix";
+    std::vector<PricedCall> prices;
+    for (const auto& [operation, price] : proof.prices) {
+      const auto item = std::ranges::lower_bound(items, operation, {}, &Item::operation);
+      if (item == items.end() || item->operation != operation || item->completed != none)
+        return fmt::format("operation {} has a price, but is not in the context", operation);
+      prices.push_back({.call = item->call, .price = price});
+    }
+    const auto found = sweep_with_prices(items, model_.kind, model_.initial, prices, options_.max_steps, options_.stop);
+    if (!found) return "only the core of a register can have prices";
+    result_.steps += found->steps;
+    if (found->kind == VerdictKind::valid) return "an order of the core stays within the price of its context";
+    ++(found->kind == VerdictKind::invalid ? confirmed_cores_ : exhausted_cores_);
+    return std::nullopt;
   }
 
   // The prefix names operations of core and context, each once, in a legal order.

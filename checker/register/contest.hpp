@@ -5,7 +5,8 @@
 //   - Frontier: all configurations. Open operations that joined a class never run dry at first; when it survives with
 //     more of a class than there was, that class is counted and it starts again. Death is `invalid` at every stage, for
 //     what it explores is a superset; survival within capacities is `valid`.
-//   - Counting, once the searches have had a turn: a value that returns more often than it is stored is `invalid`.
+//   - Beam and prices, in rounds (prices/refutation.hpp). They are for histories whose difficulty is the choice among
+//     open operations, so they begin once the relaxation has survived. The beam's survival is `valid`.
 //
 // Turns double and are measured in steps, so the result is the same on every machine.
 #pragma once
@@ -13,77 +14,14 @@
 #include <memory>
 #include <optional>
 
-#include "counting/shortage.hpp"
 #include "depth_first.hpp"
+#include "frontier_run.hpp"
 #include "order.hpp"
+#include "prices/refuter.hpp"
 #include "relaxed.hpp"
 #include "search.hpp"
 
 namespace faultline::registers {
-
-// One frontier on its way along the timeline.
-template <class M>
-class FrontierRun {
- public:
-  enum class State : std::uint8_t { running, survived, died, stopped };
-
-  FrontierRun(const Timeline& timeline, typename Frontier<M>::Options options)
-      : timeline_(timeline),
-        frontier_(timeline.problem().initial, timeline.problem().values, std::move(options)),
-        demand_(timeline.demand()) {}
-
-  // Goes on for `steps`.
-  State run(Meter& meter, std::uint64_t steps) {
-    const std::uint64_t until = meter.steps() + steps;
-    while (state_ == State::running && meter.steps() < until) {
-      if (position_ == timeline_.size()) {
-        state_ = State::survived;
-      } else if (forward(meter)) {
-        ++position_;
-      } else {
-        state_ = meter.spent() ? State::stopped : State::died;
-      }
-    }
-    return state_;
-  }
-
-  // The next event; when it died, the completion nobody survived.
-  [[nodiscard]] std::size_t position() const { return position_; }
-  [[nodiscard]] std::vector<Move> moves() const {
-    return state_ == State::died || state_ == State::stopped ? frontier_.last_moves()
-                                                             : frontier_.moves_of(frontier_.configurations()[0]);
-  }
-  [[nodiscard]] std::uint64_t bytes() const { return frontier_.bytes(); }
-
- private:
-  bool forward(Meter& meter) {
-    const auto [o, step] = timeline_[position_];
-    const RegisterOperation& op = timeline_.operation(o);
-    const Slot slot = timeline_.slot(o);
-    switch (step) {
-      case Timeline::Step::invoke:
-        frontier_.invoke(slot, o, op);
-        meter.tick(frontier_.configurations().size() / 16);  // if that was the last, the next completion tells
-        return true;
-      case Timeline::Step::join: {
-        const ClassId id = timeline_.class_of(o);
-        frontier_.join(slot, id, timeline_.classes()[id]);
-        return true;
-      }
-      case Timeline::Step::complete: break;
-    }
-    const Time now = timeline_.completed(o);
-    demand_.complete(op);
-    return frontier_.complete(
-        slot, now, {.noticed = timeline_.noticed_after(op.to, now), .timeline = &timeline_, .demand = &demand_}, meter);
-  }
-
-  const Timeline& timeline_;
-  Frontier<M> frontier_;
-  Demand demand_;
-  std::size_t position_ = 0;
-  State state_ = State::running;
-};
 
 template <class M>
 class Contest {
@@ -111,19 +49,65 @@ class Contest {
     if (options_.engine != RegisterEngine::frontier) run_depth(all ? slice_ : endless);
     if (!result_ && all) run_relaxed();
     if (!result_ && options_.engine != RegisterEngine::depth_first) run_frontier(all ? slice_ : endless);
+    if (!result_ && has_relaxation_survived_ && !timeline_.classes().empty()) run_rounds();
     slice_ *= 2;
-    ++turns_;
-    // By then the searches have cost more than each kind of counting does.
-    if (!result_ && all && turns_ == 1) count(Counted::single_values);
-    if (!result_ && all && turns_ == 3) count(Counted::sets_of_values);
   }
 
-  void count(Counted counted) {
-    const std::optional<Shortage> shortage = find_shortage(timeline_.problem(), counted, meter_);
-    if (meter_.spent()) return give_up();
-    if (!shortage) return;
-    result_ = refuted_by("counting", timeline_.problem().operations[shortage->returns.back().back].completed);
-    if (shortage->returns.size() >= least_alternating_returns) result_->core = shortage->observers();
+  // Each round is a beam, and then an attempt at a refutation, which corrects the prices if it fails.
+  void run_rounds() {
+    if (!refuter_) {
+      refuter_ = std::make_unique<Refuter>(timeline_.problem());
+      restart_beam();
+    }
+    // Where timeouts have held up the exact searches for a turn, the rounds are far likelier to decide.
+    const std::uint64_t until = meter_.steps() + 6 * slice_;
+    while (!result_ && meter_.steps() < until) {
+      if (beam_) {
+        run_beam(until - meter_.steps());
+      } else {
+        run_refuter(until - meter_.steps());
+      }
+    }
+  }
+
+  // A narrow beam is several times as fast, and is often enough.
+  static std::size_t beam_width(std::size_t round) {
+    constexpr std::size_t most_doublings = 8;
+    if (round < 2) return round == 0 ? 4 : 12;
+    return std::size_t{24} << std::min(round / Refuter::rounds_in_series, most_doublings);
+  }
+
+  void restart_beam() {
+    const std::size_t width = beam_width(refuter_->rounds());
+    beam_ = std::make_unique<FrontierRun<M>>(
+        timeline_,
+        typename Frontier<M>::Options{
+            .prunings = options_.prunings, .tariff = refuter_->guiding_tariff(timeline_.classes()), .width = width});
+  }
+
+  void run_beam(std::uint64_t steps) {
+    switch (beam_->run(meter_, steps)) {
+      case FrontierState::running: return;
+      case FrontierState::survived: return decide_valid("beam", beam_->moves());
+      case FrontierState::stopped: return give_up();
+      case FrontierState::died: break;
+    }
+    if (beam_->position() > deepest_beam_.position) deepest_beam_ = {beam_->moves(), beam_->position(), "beam"};
+    beam_.reset();
+  }
+
+  void run_refuter(std::uint64_t steps) {
+    const EventIndex stuck_at = completion_from(std::max(depth_->deepest(), deepest_beam_.position));
+    switch (refuter_->run(meter_, steps, stuck_at)) {
+      case Refuter::State::running: return;
+      case Refuter::State::repriced: return restart_beam();
+      case Refuter::State::stopped: return give_up();
+      case Refuter::State::refuted: break;
+    }
+    const Refutation& refutation = refuter_->refutation();
+    result_ = refuted_by("prices", refutation.died_at);
+    result_->prices = by_example(timeline_.problem(), refutation.prices);
+    result_->since = refutation.since;
   }
 
   void run_frontier(std::uint64_t steps) {
@@ -165,8 +149,8 @@ class Contest {
     using State = typename RelaxationRun<M>::State;
     if (!relaxed_) relaxed_ = std::make_unique<RelaxationRun<M>>(timeline_);
     switch (relaxed_->run(meter_, slice_)) {
-      case State::running:
-      case State::survived: return;
+      case State::running: return;
+      case State::survived: has_relaxation_survived_ = true; return;
       case State::died: return decide_invalid("frontier", relaxed_->position());
       case State::stopped: return give_up();
     }
@@ -202,6 +186,7 @@ class Contest {
     result_ = SearchResult{.kind = VerdictKind::unknown,
                            .order = beginning(found),
                            .prefix = completed_before(found.position),
+                           .legal_before = completion_from(found.position),
                            .engine = found.engine,
                            .reason = meter_.reason()};
   }
@@ -219,7 +204,17 @@ class Contest {
       std::vector<Move> others = frontier_->moves();
       if (overdrawn(timeline_, others).empty()) found = {std::move(others), frontier_->position(), "frontier"};
     }
+    if (deepest_beam_.position > found.position) found = deepest_beam_;
+    if (beam_ && beam_->position() > found.position) found = {beam_->moves(), beam_->position(), "beam"};
     return found;
+  }
+  // The first completion at or after a position of the timeline, or none.
+  [[nodiscard]] EventIndex completion_from(std::size_t position) const {
+    for (; position < timeline_.size(); ++position) {
+      const auto [o, step] = timeline_[position];
+      if (step == Timeline::Step::complete) return timeline_.operation(o).completed;
+    }
+    return none;
   }
   // The order of what is told of it, short enough to be made after the budget has ended.
   std::vector<std::uint32_t> beginning(const Deepest& found) const {
@@ -236,7 +231,8 @@ class Contest {
 
   [[nodiscard]] std::uint64_t bytes() const {
     return timeline_.problem().bytes() + timeline_.bytes() + extra_bytes_ + frontier_->bytes() +
-           (depth_ ? depth_->bytes() : 0) + (relaxed_ ? relaxed_->bytes() : 0);
+           (depth_ ? depth_->bytes() : 0) + (relaxed_ ? relaxed_->bytes() : 0) + (beam_ ? beam_->bytes() : 0) +
+           (refuter_ ? refuter_->bytes() : 0) + deepest_beam_.moves.capacity() * sizeof(Move);
   }
 
   const Timeline& timeline_;
@@ -245,9 +241,12 @@ class Contest {
   std::unique_ptr<FrontierRun<M>> frontier_;
   std::unique_ptr<DepthFirst<M>> depth_;
   std::unique_ptr<RelaxationRun<M>> relaxed_;
-  std::vector<bool> counted_;  // by class, by the frontier
+  bool has_relaxation_survived_ = false;
+  std::unique_ptr<Refuter> refuter_;
+  std::unique_ptr<FrontierRun<M>> beam_;  // null while it is the refuter's turn
+  Deepest deepest_beam_;                  // of those that died
+  std::vector<bool> counted_;             // by class, by the frontier
   std::uint64_t slice_;
-  std::uint32_t turns_ = 0;
   std::uint64_t extra_bytes_ = 0;  // of moves being turned into an order
   std::optional<SearchResult> result_;
 };

@@ -22,12 +22,15 @@ class Frontier {
     bool count_all = false;     // classes of open operations are counted, all of them,
     std::vector<bool> counted;  // or these; the others never run dry
     bool recording = true;
-    bool renewing = true;  // may renumber places and uses; not while somebody else holds configurations
+    bool renewing = true;   // may renumber places and uses; not while somebody else holds configurations
+    Tariff tariff = {};     // If it has prices, it decides which classes are counted.
+    std::size_t width = 0;  // Only so many of the most promising configurations are kept. 0 keeps all.
   };
 
   Frontier(ValueId initial, std::uint32_t values, Options options)
       : setting_(values, options.recording), moves_(setting_), antichain_(setting_), options_(std::move(options)) {
     setting_.prunings = options_.prunings;
+    setting_.tariff = options_.tariff;
     Config first;
     first.value = initial;
     configs_.push_back(first);
@@ -91,6 +94,7 @@ class Frontier {
   void join(Slot slot, ClassId id, const OpenClass& kind) {
     add_class(id, kind);
     ++setting_.capacity[id];
+    if (setting_.tariff.kind == Tariff::Kind::bounding) setting_.funds += setting_.tariff.prices[id];
     setting_.window.remove(slot);
     for (Config& c : configs_) {
       if (!c.placed.test(slot)) continue;
@@ -174,7 +178,7 @@ class Frontier {
     FL_ASSERT(id == setting_.classes.size());
     setting_.classes.push_back(kind);
     setting_.capacity.push_back(0);
-    setting_.counted.push_back(options_.count_all || (id < options_.counted.size() && options_.counted[id]));
+    setting_.counted.push_back(is_counted(id));
     const auto grown = [&](auto& by_value, auto empty) -> auto& {
       if (by_value.size() <= kind.to) by_value.resize(kind.to + 1, empty);
       return by_value[kind.to];
@@ -186,12 +190,34 @@ class Frontier {
     }
   }
 
+  [[nodiscard]] bool is_counted(ClassId id) const {
+    if (setting_.tariff.kind == Tariff::Kind::bounding) return setting_.tariff.prices[id] > 0;
+    if (setting_.tariff.kind == Tariff::Kind::guiding) return true;
+    return options_.count_all || (id < options_.counted.size() && options_.counted[id]);
+  }
+
   [[nodiscard]] std::uint64_t config_bytes() const { return sizeof(Config) + 2 * setting_.window.all().heap_bytes(); }
 
   // Fewer is better: what must still be placed, and open operations spent.
   [[nodiscard]] std::uint64_t promise(const Config& c) const {
     const M owed = setting_.window.all() - setting_.window.supplies() - c.placed;
-    return std::uint64_t{owed.count()} + c.bare.count() + c.cost;
+    const std::uint64_t unit = setting_.tariff.kind == Tariff::Kind::guiding ? Tariff::unit : 1;
+    return unit * (owed.count() + c.bare.count()) + c.cost;
+  }
+
+  void keep_most_promising() {
+    ranks_.clear();
+    for (std::uint32_t i = 0; i < configs_.size(); ++i) ranks_.emplace_back(promise(configs_[i]), i);
+    std::sort(ranks_.begin(), ranks_.end());
+    made_.clear();
+    for (const auto& [rank, i] : ranks_) {
+      if (made_.size() < options_.width) {
+        made_.push_back(std::move(configs_[i]));
+      } else {
+        setting_.trace.release(configs_[i].node);
+      }
+    }
+    configs_.swap(made_);
   }
 
   bool settle(Time now, const Outlook& outlook, Meter& meter) {
@@ -205,6 +231,7 @@ class Frontier {
       if (meter.tick()) return false;
     }
     if (configs_.size() > 1 && !antichain_.reduce(configs_, meter)) return false;
+    if (options_.width > 0 && configs_.size() > options_.width) keep_most_promising();
     tidy(meter);
     return !configs_.empty() && !meter.spent();
   }

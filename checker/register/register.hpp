@@ -8,7 +8,8 @@
 //   zones        unique writes: n log n at worst, linear passes in practice. Gibbons, Korach 1997, section 4
 //   frontier     the set of possible configurations, carried along the events. Lowe 2017 (just-in-time)
 //   depth-first  the same moves, one path at a time, with a memo of dead ends. Wing, Gong 1993; Lowe 2017
-//   counting     refutes a value that returns more often than it is stored; it runs only beside the two searches
+//   beam, prices the frontier with a price for each open operation, to find an order or to refute all (prices/); they run
+//                only beside the two searches
 #pragma once
 
 #include <cstdint>

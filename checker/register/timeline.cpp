@@ -8,7 +8,8 @@
 
 namespace faultline::registers {
 
-Timeline::Timeline(const RegisterProblem& problem, const Budget& budget) : problem_(&problem) {
+Timeline::Timeline(const RegisterProblem& problem, const Budget& budget, Joining joining)
+    : problem_(&problem), joining_(joining) {
   FL_ASSERT(problem.operations.size() < (1U << 30));
   Meter meter(budget, [&] { return problem.bytes() + bytes(); });
   if (meter.may_hold(std::uint64_t{problem.values} * 3 * sizeof(Time))) measure_values(meter);
@@ -98,7 +99,8 @@ class Timeline::Layout {
 
   void join() {
     while (!closing_.empty() && done_[closing_.front()]) closing_.pop_front();
-    while (!open_.empty() && (closing_.empty() || closing_.front() > open_.front())) {
+    const bool at_once = t_.joining_ == Joining::at_once;
+    while (!open_.empty() && (at_once || closing_.empty() || closing_.front() > open_.front())) {
       const std::uint32_t o = open_.front();
       open_.pop_front();
       const RegisterOperation& op = t_.operation(o);

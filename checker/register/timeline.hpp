@@ -8,6 +8,7 @@
 // members.
 #pragma once
 
+#include <compare>
 #include <limits>
 
 #include "meter.hpp"
@@ -25,6 +26,10 @@ struct OpenClass {
   RegisterKind kind = RegisterKind::write;
   ValueId from = 0;
   ValueId to = 0;
+
+  // REQUIRES: the operation is a write or a cas.
+  static OpenClass of(const RegisterOperation& op) { return {op.kind, op.from, op.to}; }
+  friend auto operator<=>(const OpenClass&, const OpenClass&) = default;
 };
 
 // How many operations that have not completed could notice that the register held a value. A walk never needs to enter
@@ -61,7 +66,10 @@ class Timeline {
     Step step;
   };
 
-  explicit Timeline(const RegisterProblem& problem, const Budget& budget = {});
+  // An open operation that joins at once can be placed before its invocation, so only a refutation may use that.
+  enum class Joining : std::uint8_t { exact, at_once };
+
+  explicit Timeline(const RegisterProblem& problem, const Budget& budget = {}, Joining joining = Joining::exact);
 
   // Not empty: the budget that ended the making; then it must not be used.
   [[nodiscard]] const std::string& unfinished() const { return unfinished_; }
@@ -100,6 +108,7 @@ class Timeline {
   void lay_out(Meter& meter);
 
   const RegisterProblem* problem_;
+  Joining joining_;
   std::vector<std::uint32_t> events_;  // operation << 2 | step
   std::vector<Slot> slot_of_;          // by operation
   std::vector<Time> last_reader_;      // by value

@@ -283,9 +283,20 @@ void mention_earlier_crashes(const History& history, Verdict& verdict) {
   }
 }
 
+// Tracing each read of a long register costs several times what its verdict did. Without notes, there are no faults or roles
+// that it could name as a cause.
+bool is_worth_tracing(const History& history, const Verdict& verdict) {
+  constexpr std::size_t most_operations = 100'000;
+  const bool is_register = verdict.model == "register" || verdict.model == "cas-register" || verdict.model == "kv";
+  const auto is_long = [](const KeyVerdict& key) {
+    return key.kind == VerdictKind::invalid && key.operations > most_operations;
+  };
+  return !is_register || !history.notes().empty() || std::ranges::none_of(verdict.by_key, is_long);
+}
+
 void name_causes(const History& history, Verdict& verdict, const CheckOptions& options, bool may_add_anomalies) {
   if (verdict.anomalies.empty()) return;
-  if (can_analyse_reads(verdict)) {
+  if (can_analyse_reads(verdict) && is_worth_tracing(history, verdict)) {
     try {
       CauseNamer namer(history, verdict, options);
       if (may_add_anomalies) namer.prove_each_cause();

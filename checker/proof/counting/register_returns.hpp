@@ -1,4 +1,5 @@
-// The verifier's counting proof for a core of a register, which has too many open operations to search.
+// The verifier's counting proof for a core of a register, which has too many open operations to search. The
+// certificates of version 0.6.0 need it, since they have no prices (priced_sweep.hpp).
 //
 // Take a value v and a set of values that has it. If a completed operation leaves a value outside the set, and one that
 // begins after it sees v, then some other operation has led into the set between the two: a write of one of its values,
@@ -7,7 +8,7 @@
 // legal order exists if the operations cannot be shared out among the pairs. If the initial value is outside the set,
 // the start can be the first of a pair, as in the search of a core, which also begins with the initial value.
 //
-// It shares no code with register/counting/shortage.hpp, and trusts nothing but the items.
+// It shares no code with the engines, and trusts nothing but the items.
 #pragma once
 
 #include <string_view>

@@ -7,6 +7,8 @@
 // satisfied already; a write B used and A did not is hidden in A, for if it were bare, B could not have used it. The
 // result contains A's walk.
 //
+// Under a tariff with prices, A need only have paid no more than B for its open operations.
+//
 // Only configurations in one bucket (value, cas placed) are compared.
 #pragma once
 
@@ -96,7 +98,8 @@ class Antichain {
     const M& supplies = s_.window.supplies();
     if (!(a.placed ^ supplies).contains((b.placed ^ supplies))) return false;
     if (((a.placed ^ b.placed) & s_.window.duties()).any()) return false;
-    return uses_fewer(a, b) && covers(a.places, b.places);
+    const bool has_spent_less = s_.tariff.kind == Tariff::Kind::by_class ? uses_fewer(a, b) : a.cost <= b.cost;
+    return has_spent_less && covers(a.places, b.places);
   }
 
   [[nodiscard]] bool uses_fewer(const Config& a, const Config& b) const {

@@ -16,13 +16,27 @@ struct Prunings {
   bool forgetting = true;  // values and places nobody can make use of are all the same
 };
 
+// How a search compares the open operations that two configurations have used. See prices/refutation.hpp.
+struct Tariff {
+  enum class Kind : std::uint8_t {
+    by_class,  // One has used no more of any class than the other. This is exact, and has no prices.
+    guiding,   // One has paid less, and no class is overdrawn. This is a subset of what can happen.
+    bounding,  // One has paid less, and neither more than all members cost. This is a superset.
+  };
+  // A guiding tariff ranks an operation that is still to be placed like a payment of this much.
+  static constexpr std::uint32_t unit = 256;
+
+  Kind kind = Kind::by_class;
+  std::vector<std::uint32_t> prices = {};  // by class
+};
+
 template <class M>
 struct Configuration {
   ValueId value = 0;        // now
   Time blind = 0;           // limit of the gap before the last blind write; 0: there is none
   Interner::Id places = 0;  // tails and loops
   Interner::Id uses = 0;    // pairs of counted class and number used
-  std::uint32_t cost = 0;   // open operations used in all
+  std::uint32_t cost = 0;   // open operations used in all, or what was paid for them (Tariff)
   Trace::Node node = Trace::root;
   M placed;  // reads and failed cas that have been satisfied, writes and cas that have been used
   M bare;    // writes that nothing hides yet

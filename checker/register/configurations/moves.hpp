@@ -310,15 +310,15 @@ class Moves {
   void use(std::uint32_t what) {
     if ((what & Move::class_bit) != 0) {
       const ClassId id = what & ~Move::class_bit;
-      if (!s_.has(made_, id)) broke_ = true;
+      broke_ = broke_ || !s_.has(made_, id);
+      if (!broke_) made_.cost += s_.price(made_, id);
       s_.count_use(made_, id);
-      ++made_.cost;
       first_.what = what;
     } else {
       const auto& p = s_.window[what];
       made_.placed.set(what);
       made_.bare.reset(what);
-      if (p.open) ++made_.cost;
+      if (p.open) made_.cost += s_.price_before_joining(p.kind);
       first_.what = p.operation;
     }
     const Trace::Node node = s_.trace.append(made_.node, first_);

@@ -14,10 +14,12 @@ struct Setting {
   Interner places;
   Interner uses;
   Prunings prunings;
-  std::vector<bool> counted;                           // by class; others never run dry: a superset of what can happen
-  std::vector<std::uint32_t> capacity;                 // by class: members that have joined
-  std::vector<OpenClass> classes;                      // by class
-  std::vector<ClassId> write_class;                    // by value: the class of open writes of it, or none
+  Tariff tariff;
+  std::uint64_t funds = 0;              // of a bounding tariff: the price of all members that have joined
+  std::vector<bool> counted;            // by class; others never run dry: a superset of what can happen
+  std::vector<std::uint32_t> capacity;  // by class: members that have joined
+  std::vector<OpenClass> classes;       // by class
+  std::vector<ClassId> write_class;     // by value: the class of open writes of it, or none
   std::vector<std::vector<ClassId>> cas_classes_into;  // by value
   ValueId forgotten = 0;                               // stands for every value nobody mentions any more
 
@@ -34,6 +36,7 @@ struct Setting {
   [[nodiscard]] bool has(const Configuration<M>& c, ClassId id) const {
     if (capacity[id] == 0) return false;
     if (!counted[id]) return true;
+    if (tariff.kind == Tariff::Kind::bounding) return std::uint64_t{c.cost} + tariff.prices[id] <= funds;
     return used(c, id) < capacity[id];
   }
   [[nodiscard]] bool has_write(const Configuration<M>& c, ValueId value) const {
@@ -46,9 +49,23 @@ struct Setting {
     return capacity[id] > 0 && !counted[id];
   }
 
+  // What `c` pays for one more member. REQUIRES: it has one.
+  [[nodiscard]] std::uint32_t price(const Configuration<M>& c, ClassId id) const {
+    if (tariff.kind == Tariff::Kind::by_class) return 1;
+    if (tariff.kind == Tariff::Kind::bounding) return tariff.prices[id];
+    // The last members are the dearest, because a later operation may have no other way.
+    const std::uint32_t left = capacity[id] - used(c, id);
+    return 4 * tariff.prices[id] + 8 * tariff.prices[id] / (1 + left);
+  }
+  // The same for an open operation that has not joined its class.
+  [[nodiscard]] std::uint32_t price_before_joining(RegisterKind kind) const {
+    if (tariff.kind == Tariff::Kind::by_class) return 1;
+    return (kind == RegisterKind::write ? 4 : 2) * Tariff::unit;
+  }
+
   // One more member used.
   void count_use(Configuration<M>& c, ClassId id) {
-    if (!counted[id]) return;
+    if (!counted[id] || tariff.kind == Tariff::Kind::bounding) return;
     const auto pairs = uses.get(c.uses);
     std::vector<std::uint32_t> rest(pairs.begin(), pairs.end());
     std::size_t i = 0;

@@ -239,25 +239,20 @@ void expect_true_states(const Acts& acts, const std::string& sentence, const Act
   }
 }
 
-// The sentence names the two operations of the first return of a value, and then those of the last. The first may
-// begin with the initial value instead of an operation.
+// The sentence names one value that runs out, the timeouts that could write it, and the last operation of the core.
 void expect_true_count(const Acts& acts, const std::string& sentence) {
-  static const std::regex counted(R"(^On (\d+) occasions, clients saw the register change to (\d+),)");
+  static const std::regex counted(R"(^Between [^,]*, the register would have to change to (\d+) more often )"
+                                  R"(than operations can have written it(, even with (all (\d+)|the one))?)");
   std::smatch claim;
   ASSERT_TRUE(std::regex_search(sentence, claim, counted));
-  const int value = std::stoi(claim[2]);
-  const Acts named = named_in(acts, sentence);
-  const bool begins_at_start = sentence.find("The first time, the initial value was 0 and") != std::string::npos;
-  if (begins_at_start) {
-    EXPECT_TRUE(value != 0 && named.at(0).is_acknowledged() && named.at(0).needs == value);
-  }
-  for (const std::size_t first : begins_at_start ? std::vector<std::size_t>{1} : std::vector<std::size_t>{0, 2}) {
-    const Act &away = named.at(first), &back = named.at(first + 1);
-    EXPECT_NE(away.gives == nothing ? away.needs : away.gives, value);
-    EXPECT_TRUE(away.is_acknowledged() && back.is_acknowledged() && away.end < back.begin && back.needs == value);
-  }
+  const int value = std::stoi(claim[1]);
+  const Act last = named_in(acts, sentence).at(0);
+  EXPECT_TRUE(last.is_acknowledged() || last.is_refused);
   const auto sees_it = [&](const Act& act) { return act.is_acknowledged() && act.needs == value; };
-  EXPECT_GE(std::ranges::count_if(acts, sees_it), std::stoi(claim[1]));
+  EXPECT_GE(std::ranges::count_if(acts, sees_it), 3);
+  const auto is_timeout = [&](const Act& act) { return act.may_give(value) && act.end == forever; };
+  const int timeouts = claim[4].matched ? std::stoi(claim[4]) : static_cast<int>(claim[2].matched);
+  EXPECT_GE(std::ranges::count_if(acts, is_timeout), timeouts);
 }
 
 TEST(Claims, HoldInTheRecordedHistory) {
