@@ -6,6 +6,7 @@
 #include <faultline/formats.hpp>
 
 #include "checker_table.hpp"
+#include "tests/support/split_brain.hpp"
 #include "tests/support/synthetic.hpp"
 
 namespace faultline::bench {
@@ -31,6 +32,18 @@ Row made(std::string name, const synthetic::Options& options) {
           .model = "cas-register",
           .expected = valid ? "valid" : "invalid",
           .make = [options](const std::string& path) { write_lines(options, path); }};
+}
+
+Row split_brain_row() {
+  const auto write = [](const std::string& path) {
+    const History history = synthetic::split_brain({});
+    std::ofstream out(path, std::ios::binary);
+    for (EventIndex i = 0; i < history.size(); ++i) out << native_line(i, history.event(i));
+  };
+  return {.name = "cas, 5 values, timeouts, C=10, N=5,000, split brain",
+          .model = "cas-register",
+          .expected = "invalid",
+          .make = write};
 }
 
 void add_recorded(Table& table) {
@@ -67,6 +80,7 @@ void add_register_rows(Table& table) {
     add(table, "read/write, unique values, C=100, N=1,000,000",
         {.operations = 1'000'000, .clients = 100, .mix = Mix::rw, .values = Values::unique, .bad = bad});
   }
+  table.push_back(split_brain_row());
   Row lines = made("register, 10 keys, N=1,000,000",
                    {.operations = 1'000'000, .clients = 10, .mix = Mix::rw, .keys = 10, .values = Values::unique});
   lines.model = "register";

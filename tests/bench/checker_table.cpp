@@ -1,10 +1,11 @@
 // Prints the checker's table of figures, in Markdown: the times and the memory of each row.
 //
 //   checker_table [--json FILE] [--only TEXT]      measures the rows whose name contains TEXT
+//                 [--command PROGRAM]              only the whole command, of this build of faultline-check or another
 //   checker_table --compare OLD.json NEW.json      two results of --json side by side
 //
-// Two processes per row: one writes the history to a temporary file, the other reads and checks it, so that the peak of
-// resident memory is the row's own and that of a user's `faultline check`: program, history and search together.
+// Each step has a process of its own: writing the history to a temporary file, simdjson alone, the library's stages, and
+// the whole of `faultline check`. So each peak of resident memory is the row's own.
 // Exits 1 if a verdict is wrong or a check crashes.
 #include "checker_table.hpp"
 
@@ -18,6 +19,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <map>
 #include <optional>
 #include <string_view>
 
@@ -48,7 +50,8 @@ std::optional<Outcome> in_child(const std::function<Outcome()>& work) {
   return got ? std::optional(theirs) : std::nullopt;
 }
 
-Outcome measure(const Row& row) {
+// An empty `program` stands for this build's, together with the library's stages.
+Outcome measure(const Row& row, const std::string& program) {
   std::vector<std::string> files = row.files;
   std::string made;
   if (row.make) {
@@ -59,13 +62,24 @@ Outcome measure(const Row& row) {
     });
     files = {made};
   }
-  const auto outcome = in_child([&] { return measure_here(row, files); });
-  if (!made.empty()) std::filesystem::remove(made);
-  return outcome.value_or(Outcome());
+  Outcome outcome{.verdict = "-"};
+  if (program.empty()) outcome = in_child([&] { return measure_here(row, files); }).value_or(Outcome());
+  if (made.empty()) return outcome;
+  if (program.empty()) {
+    const auto parsed = in_child([&] { return Outcome{.seconds_simdjson = simdjson_seconds(made)}; });
+    outcome.seconds_simdjson = parsed.value_or(Outcome()).seconds_simdjson;
+  }
+  const auto command = measure_command(program.empty() ? FAULTLINE_CHECK_PROGRAM : program, row, made);
+  outcome.command = command.value_or(CommandCost());
+  if (!command || !program.empty())
+    std::snprintf(outcome.verdict, sizeof outcome.verdict, "%s", command ? row.expected.c_str() : "crashed");
+  std::filesystem::remove(made);
+  return outcome;
 }
 
 double operations_per_second(const Outcome& o) {
-  return static_cast<double>(o.operations) / (o.seconds_parse + o.seconds_check);
+  const double seconds = o.seconds_parse + o.seconds_check;
+  return seconds > 0 ? static_cast<double>(o.operations) / seconds : 0;
 }
 
 bool is_right(const Row& row, const Outcome& o) {
@@ -76,30 +90,42 @@ std::string json(const Row& row, const Outcome& o) {
   return fmt::format(
       R"({{"row":"{}","verdict":"{}","engine":"{}","operations":{},"bytes":{},"seconds_parse":{:.6f},"seconds_check":{:.6f},)"
       R"("seconds_verify":{:.6f},"seconds_explain":{:.6f},"operations_per_second":{:.0f},"speedup":{:.2f},"peak_rss_bytes":{},)"
-      R"("baseline_rss_bytes":{}}})",
+      R"("baseline_rss_bytes":{},"seconds_simdjson":{:.6f},"seconds_command":{:.6f},"command_peak_rss_bytes":{}}})",
       row.name, o.verdict, o.engine, o.operations, o.bytes, o.seconds_parse, o.seconds_check, o.seconds_verify,
-      o.seconds_explain, operations_per_second(o), o.speedup, o.peak_bytes, o.baseline_bytes);
+      o.seconds_explain, operations_per_second(o), o.speedup, o.peak_bytes, o.baseline_bytes, o.seconds_simdjson,
+      o.command.seconds, o.command.peak_bytes);
 }
 
 void print(const Row& row, const Outcome& o) {
   const auto seconds = [](double value) { return value > 0 ? fmt::format("{:.4f}", value) : "-"; };
   const auto threads = o.speedup > 0 ? fmt::format(" (with 4 threads {:.1f} times as fast)", o.speedup) : "";
-  fmt::print("| {}{} | {}{} | {} | {} | {} | {} | {} | {:.0f} |\n", row.name, threads, o.verdict,
-             is_right(row, o) ? "" : ", WRONG", o.engine, seconds(o.seconds_parse), seconds(o.seconds_check),
-             seconds(o.seconds_verify), seconds(o.seconds_explain), static_cast<double>(o.peak_bytes) / megabyte);
+  const auto megabytes = [](std::uint64_t bytes) {
+    return bytes > 0 ? fmt::format("{:.0f}", static_cast<double>(bytes) / megabyte) : "-";
+  };
+  fmt::print("| {}{} | {}{} | {} | {} | {} | {} | {} | {} | {} | {} |\n", row.name, threads, o.verdict,
+             is_right(row, o) ? "" : ", WRONG", o.engine, seconds(o.seconds_simdjson), seconds(o.seconds_parse),
+             seconds(o.seconds_check), seconds(o.seconds_verify), seconds(o.seconds_explain),
+             seconds(o.command.seconds), megabytes(o.command.peak_bytes));
 }
 
-int run_table(const std::string& only, const std::string& json_file) {
+struct TableOptions {
+  std::string only, json_file, program;
+};
+
+int run_table(const TableOptions& options) {
+  const auto& [only, json_file, program] = options;
   Table table;
   add_register_rows(table);
   add_object_rows(table);
-  fmt::print("| history | verdict | engine | read s | check s | verify s | explain s | MB |\n");
-  fmt::print("|---|---|---|---|---|---|---|---|\n");
+  fmt::print(
+      "| history | verdict | engine | simdjson s | read s | check s | verify s | explain s | command s | command MB "
+      "|\n");
+  fmt::print("|---|---|---|---|---|---|---|---|---|---|\n");
   std::string objects;
   bool all = true;
   for (const Row& row : table) {
     if (row.name.find(only) == std::string::npos) continue;
-    const Outcome o = measure(row);
+    const Outcome o = measure(row, program);
     print(row, o);
     objects += (objects.empty() ? "[\n" : ",\n") + json(row, o);
     all = all && is_right(row, o);
@@ -128,19 +154,24 @@ int compare(const std::string& old_file, const std::string& new_file) {
   const auto before = load(old_file);
   const auto after = load(new_file);
   if (!before || !after) return 64;
-  fmt::print("{:70} {:>9} {:>9} {:>6}  {:>9} {:>9} {:>6}  {:>8} {:>8}\n", "history", "check", "new", "x", "parse",
-             "new", "x", "MB", "new");
+  fmt::print("{:70} {:>9} {:>9} {:>6}  {:>9} {:>9} {:>6}  {:>8} {:>8}  {:>9} {:>9} {:>6}\n", "history", "check", "new",
+             "x", "parse", "new", "x", "MB", "new", "command", "new", "x");
   for (const Value& now : after->as_list()) {
     for (const Value& then : before->as_list()) {
       if (!(then.get("row") == now.get("row"))) continue;
       const auto ratio = [&](std::string_view field) {
         return number(then, field) > 0 ? number(now, field) / number(then, field) : 0;
       };
-      fmt::print("{:70} {:>9.4f} {:>9.4f} {:>6.2f}  {:>9.4f} {:>9.4f} {:>6.2f}  {:>8.1f} {:>8.1f}\n",
-                 now.get("row").as_text(), number(then, "seconds_check"), number(now, "seconds_check"),
-                 ratio("seconds_check"), number(then, "seconds_parse"), number(now, "seconds_parse"),
-                 ratio("seconds_parse"), number(then, "peak_rss_bytes") / megabyte,
-                 number(now, "peak_rss_bytes") / megabyte);
+      // Older results have only the peak up to the verdict.
+      const bool has_command = number(then, "command_peak_rss_bytes") > 0;
+      const std::string_view peak = has_command ? "command_peak_rss_bytes" : "peak_rss_bytes";
+      fmt::print(
+          "{:70} {:>9.4f} {:>9.4f} {:>6.2f}  {:>9.4f} {:>9.4f} {:>6.2f}  {:>8.1f} {:>8.1f}  {:>9.4f} {:>9.4f} "
+          "{:>6.2f}\n",
+          now.get("row").as_text(), number(then, "seconds_check"), number(now, "seconds_check"), ratio("seconds_check"),
+          number(then, "seconds_parse"), number(now, "seconds_parse"), ratio("seconds_parse"),
+          number(then, peak) / megabyte, number(now, peak) / megabyte, number(then, "seconds_command"),
+          number(now, "seconds_command"), ratio("seconds_command"));
     }
   }
   return 0;
@@ -149,16 +180,19 @@ int compare(const std::string& old_file, const std::string& new_file) {
 int run(int argc, char** argv) {
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   if (arguments.size() == 3 && arguments[0] == "--compare") return compare(arguments[1], arguments[2]);
-  std::string json_file;
-  std::string only;
+  TableOptions options;
+  const std::map<std::string, std::string*> flags{
+      {"--json", &options.json_file}, {"--only", &options.only}, {"--command", &options.program}};
   for (std::size_t i = 0; i < arguments.size(); i += 2) {
-    if ((arguments[i] != "--json" && arguments[i] != "--only") || i + 1 == arguments.size()) {
-      fmt::print(stderr, "usage: checker_table [--json FILE] [--only TEXT] | --compare OLD.json NEW.json\n");
+    if (!flags.contains(arguments[i]) || i + 1 == arguments.size()) {
+      fmt::print(
+          stderr,
+          "usage: checker_table [--json FILE] [--only TEXT] [--command PROGRAM] | --compare OLD.json NEW.json\n");
       return 64;
     }
-    (arguments[i] == "--json" ? json_file : only) = arguments[i + 1];
+    *flags.at(arguments[i]) = arguments[i + 1];
   }
-  return run_table(only, json_file);
+  return run_table(options);
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,11 @@ using Table = std::vector<Row>;
 void add_register_rows(Table& table);  // checker_rows_register.cpp
 void add_object_rows(Table& table);    // checker_rows_objects.cpp
 
+struct CommandCost {
+  double seconds = 0;            // processor time
+  std::uint64_t peak_bytes = 0;  // resident
+};
+
 // What was measured. Plain bytes: it comes through a pipe.
 struct Outcome {
   char verdict[16] = "crashed";
@@ -36,9 +42,16 @@ struct Outcome {
   double speedup = 0;
   std::uint64_t peak_bytes = 0;      // resident, of the whole process, history included, until the verdict
   std::uint64_t baseline_bytes = 0;  // resident before it read anything
+  double seconds_simdjson = 0;
+  CommandCost command;
 };
 
 // Makes, reads and checks a row's histories, in this process.
 Outcome measure_here(const Row& row, const std::vector<std::string>& files);
+
+// `PROGRAM check FILE` with one thread. Nullopt unless it exits as the row expects.
+std::optional<CommandCost> measure_command(const std::string& program, const Row& row, const std::string& file);
+// The processor time in which simdjson loads a file of JSON lines and parses each; 0 if it cannot.
+double simdjson_seconds(const std::string& file);
 
 }  // namespace faultline::bench
