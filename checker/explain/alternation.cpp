@@ -26,6 +26,17 @@ std::optional<RegisterProblem> as_register(const ModelView& model, const Items& 
   return problem;
 }
 
+// False for an ordinary violation, which no number of timeouts would explain.
+bool needs_prices(const RegisterProblem& problem, const registers::Refutation& refutation, const Budget& budget) {
+  constexpr std::uint64_t steps = 10'000;
+  registers::Meter meter(budget, [&problem] { return problem.bytes(); });
+  registers::PricedPass free_pass(problem, {}, refutation.since, refutation.died_at);
+  while (free_pass.run(meter, steps) == registers::FrontierState::running) {
+    if (free_pass.reached() > refutation.died_at) break;
+  }
+  return free_pass.reached() > refutation.died_at;
+}
+
 std::optional<registers::Refutation> refutation_of(const RegisterProblem& problem, const SearchResult& found,
                                                    const Budget& shared) {
   // A large core uses up the time for shrinking, and is where prices help most. So the first steps are always made.
@@ -41,7 +52,12 @@ std::optional<registers::Refutation> refutation_of(const RegisterProblem& proble
     refutation = {.prices = registers::by_class(problem, found.prices), .since = found.since, .died_at = found.died_at};
   }
   if (!refutation) return std::nullopt;
-  return registers::simplified(problem, std::move(*refutation), meter);
+  const registers::Refutation simple = registers::simplified(problem, *refutation, meter);
+  // A pass without prices is cheaper than the one with them, which has already been made.
+  const Budget whatever_time{.stop = {}, .memory_limit = shared.memory_limit};
+  if (needs_prices(problem, simple, whatever_time)) return simple;
+  if (simple.died_at == refutation->died_at || !needs_prices(problem, *refutation, whatever_time)) return std::nullopt;
+  return refutation;
 }
 
 const Value& stored_by(const Call& call) { return call.f == "cas" ? call.input.as_list()[1] : call.input; }
@@ -69,8 +85,8 @@ std::string alternation_sentence(const Facts& facts, const std::vector<Value>& v
   if (timeouts == 1) counting = ", even with the one whose outcome is unknown";
   if (timeouts > 1) counting = fmt::format(", even with all {} whose outcome is unknown", timeouts);
   return fmt::format(
-      "Between {} and {}, {} would have to change to {} more often than operations can have written {}{}. None is left "
-      "when {}.",
+      "Between {} and {}, {} would have to change to {} more often than operations can have written {}{}. That stretch "
+      "ends when {}.",
       place(facts.history(), first.invoked), facts.where(last), facts.key_name("the register"), any_of_values(values),
       values.size() == 1 ? "it" : "them", counting, ending);
 }
