@@ -16,8 +16,8 @@ namespace faultline::synthetic {
 struct SplitBrainOptions {
   std::size_t operations = 5'000;
   unsigned clients = 10;
-  std::size_t cut_off = 250;  // the operations of all clients during each of the two partitions
-  std::size_t split = 750;    // the same while there are two copies
+  std::size_t cut_off = 100;  // the operations of all clients during each of the two partitions
+  std::size_t split = 950;    // the same while there are two copies
   std::uint64_t seed = 1;
 };
 
@@ -34,7 +34,7 @@ class SplitBrain {
       const auto number = static_cast<unsigned>(rng_.below(options_.clients));
       Client& client = clients_[number];
       if (client.operation == none) {
-        if (history_.operation_count() == options_.operations || !rng_.chance(0.2)) continue;
+        if (history_.operation_count() == options_.operations || !rng_.chance(0.1)) continue;
         invoke(client);
         ++in_flight;
       } else if (!client.outcome) {

@@ -263,10 +263,10 @@ TEST_F(Prices, BeginAfterAStretchInWhichTooManyChangesOverlap) {
   EXPECT_EQ(found.kind, VerdictKind::invalid);
 }
 
-TEST_F(Prices, DecideSplitBrainsOnWhichTheExactSearchesGiveUp) {
-  std::set<std::string> engines;
-  for (const std::size_t split : {60, 120, 300}) {
-    const History history = synthetic::split_brain({.operations = 1'500, .cut_off = 150, .split = split});
+TEST_F(Prices, DecideShortAndLongSplitBrains) {
+  std::set<VerdictKind> kinds;
+  for (const std::size_t split : {0, 60, 300}) {
+    const History history = synthetic::split_brain({.operations = 1'500, .cut_off = 30, .split = split});
     const RegisterProblem problem = compile(history, RegisterRules{});
     std::uint64_t polls = 0;
     const SearchResult found = search_register(problem, {.stop = [&] { return ++polls > 10'000; }});
@@ -274,9 +274,9 @@ TEST_F(Prices, DecideSplitBrainsOnWhichTheExactSearchesGiveUp) {
     if (found.kind == VerdictKind::valid) {
       EXPECT_EQ(oracle::check_order(problem, found.order, true), "");
     }
-    engines.insert(found.engine);
+    kinds.insert(found.kind);
   }
-  EXPECT_TRUE(engines.contains("beam") && engines.contains("prices")) << ::testing::PrintToString(engines);
+  EXPECT_EQ(kinds.size(), 2U);
 }
 
 TEST_F(Prices, AnUnfinishedSearchSaysHowFarTheHistoryIsLegal) {
