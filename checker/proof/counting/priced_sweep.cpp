@@ -57,7 +57,7 @@ void drop_idle(std::vector<Access>& accesses) {
     until = std::max(until, access.returned);
   }
   std::erase_if(accesses, [&](const Access& access) {
-    return access.returned == none && std::max(all_looked_at_until, looked_at_until[access.stores]) < access.invoked;
+    return access.returned == none && std::max(all_looked_at_until, looked_at_until[access.stores]) <= access.invoked;
   });
 }
 
