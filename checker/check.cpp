@@ -316,6 +316,7 @@ class Check {
                       .order = {},
                       .reason = {}};
     if (found.kind == VerdictKind::unknown) judged.reason = std::move(found.reason);
+    judged.legal_before = found.legal_before;
     judged.cost.peak_bytes += held;
     if (found.kind != VerdictKind::valid) {
       const auto completed = std::count_if(found.order.begin(), found.order.end(), [&](std::uint32_t i) {

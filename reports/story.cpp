@@ -96,6 +96,16 @@ std::string valid_sentence(const ReportInput& input) {
          outage;
 }
 
+// ", except that it is valid before line 17", of the first undecided key whose search came some way.
+std::string valid_beginning(const ReportInput& input) {
+  const auto key = std::ranges::find_if(input.verdict->by_key, [&](const KeyVerdict& one) {
+    return one.kind == VerdictKind::unknown && one.longest_prefix > 0 && one.legal_before < input.history->size();
+  });
+  if (key == input.verdict->by_key.end()) return {};
+  const std::string subject = key->key.is_null() ? "it" : "key " + show_key(key->key, 40);
+  return fmt::format(", except that {} is valid before {}", subject, event_text(*input.history, key->legal_before));
+}
+
 std::string unknown_sentence(const ReportInput& input) {
   const Verdict& verdict = *input.verdict;
   const KeyCounts keys = key_counts(input);
@@ -104,10 +114,10 @@ std::string unknown_sentence(const ReportInput& input) {
   });
   if (!verdict.unfinished.empty()) return stop_text(input) + " before it had begun. Nothing is proved.";
   if (!limited && !verdict.reason.empty()) return spoken(verdict.reason);
-  return fmt::format("{}: {} of {} valid, {} undecided. Nothing is proved about {}.", stop_text(input), keys.valid,
+  return fmt::format("{}: {} of {} valid, {} undecided. Nothing is proved about {}{}.", stop_text(input), keys.valid,
                      keys.total == 1 ? "1 key is" : fmt::format("{} keys are", keys.total),
                      keys.unknown == 1 ? "1 is" : fmt::format("{} are", keys.unknown),
-                     keys.unknown == 1 ? "it" : "those");
+                     keys.unknown == 1 ? "it" : "those", valid_beginning(input));
 }
 
 std::string invalid_sentence(const ReportInput& input) {

@@ -150,6 +150,7 @@ Anomaly explain_priced(const History& history, const PricedCore& priced) {
   anomaly.culprit = priced.culprit;
   anomaly.since = core.since;
   anomaly.doubt = core.doubt;
+  anomaly.prices = priced.prices;
   for (const Item& item : core.items)
     (item.completed == none ? anomaly.context : anomaly.core).push_back(item.operation);
   const Facts facts(history, core.items, {.operations = anomaly.core});

@@ -40,6 +40,8 @@ struct KeyVerdict {
   SearchCost cost;
   std::vector<OperationIndex> order;  // valid and CheckOptions::certify: a complete legal order
   std::string reason;                 // for unknown: which budget ran out; empty otherwise
+  // For unknown: the key's events before this one have a legal order. None if the engine cannot tell.
+  EventIndex legal_before = none;
 };
 
 // One row of the longest legal prefix.
@@ -89,6 +91,7 @@ struct Anomaly {
   // all that is known.
   std::string cause = {};
   bool has_recording_hint = false;  // the sentence says how the history may have been recorded wrongly
+  std::vector<std::pair<OperationIndex, std::uint32_t>> prices = {};  // of the context; see certificate.hpp
 };
 
 // How often a run reached a situation that some bugs need: "watches cancelled", 0.

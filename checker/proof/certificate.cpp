@@ -92,7 +92,8 @@ KeyProof proof_of(const Anomaly& anomaly) {
                  .order = {},
                  .core = anomaly.core,
                  .context = anomaly.context,
-                 .since = anomaly.since};
+                 .since = anomaly.since,
+                 .prices = anomaly.prices};
   for (const PrefixStep& step : anomaly.prefix) proof.order.push_back(step.operation);
   return proof;
 }

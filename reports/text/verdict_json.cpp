@@ -9,7 +9,7 @@
 //   engines         one per engine that decided a key, the costliest first: {engine, keys, configurations, peak_bytes,
 //                   seconds}, summed over its keys (bytes: the most of any); "none" had nothing to search
 //   by_key          worst first, then in order of appearance, at most 1,000: {key, verdict, engine, operations,
-//                   longest_prefix, configurations, peak_bytes, seconds, [reason]}
+//                   longest_prefix, configurations, peak_bytes, seconds, [reason], [legal_before]}
 // `configurations` counts what an engine visits; one that visits none (zones, monitors) counts its steps.
 //
 // What the clients were answered, whatever the verdict makes of it:
@@ -142,6 +142,7 @@ void write_key(JsonWriter& json, const KeyVerdict& key, VerdictKind kind) {
   json.key("configurations").number(key.cost.configurations).key("peak_bytes").number(key.cost.peak_bytes);
   json.key("seconds").seconds(in_seconds(key.cost.time));
   if (!key.reason.empty()) json.key("reason").string(spoken(key.reason));
+  if (key.legal_before != none) json.key("legal_before").number(key.legal_before);
   json.close();
 }
 
