@@ -19,6 +19,7 @@
 #include "explain/explain.hpp"
 #include "explain/time_limit.hpp"
 #include "hinges.hpp"
+#include "models/custom.hpp"
 #include "models/kv_register.hpp"
 #include "models/plain.hpp"
 #include "mvcc/verdict.hpp"
@@ -569,6 +570,7 @@ Result<Verdict> check_with(const GivenModel& given, const History& history, cons
 }
 
 Result<Verdict> check(const History& history, std::string_view name, const CheckOptions& options) {
+  if (lacks_clock(options)) return check(history, name, with_clock(options));
   const std::string_view model = canonical_model(name);
   const bool asks_for_less = !options.consistency.empty() && options.consistency != consistency_levels[0] &&
                              !keeps_bank_total(model, options.consistency);
@@ -594,6 +596,7 @@ Result<Verdict> check(const History& history, std::string_view name, const Check
 }
 
 Result<Verdict> check(const History& history, const AnyModel& given, const CheckOptions& options) {
+  if (lacks_clock(options)) return check(history, given, with_clock(options));
   const AnyModel model = fitted(given, history, options);
   const PlainModel* cumulative = as_cumulative(model);
   if (cumulative != nullptr && options.returns != Returns::ignored) return returns_do_not_apply(*cumulative);
@@ -605,7 +608,7 @@ Result<Verdict> check(const History& history, const AnyModel& given, const Check
   return verdict;
 }
 
-Result<Verdict> check(const History& history, const CustomModel& model, const CheckOptions& options) {
+Result<Verdict> search_custom(const History& history, const CustomModel& model, const CheckOptions& options) {
   auto engine = make_engine(model.make_space, options.engine);
   if (!engine) return engine.error();
   const std::shared_ptr<Space> space = model.make_space();

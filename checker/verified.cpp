@@ -34,7 +34,6 @@ std::optional<Certificate> certificate_of_verdict(const History& history, std::s
 Result<Verification> verify_by_its_model(const History& history, const Verdict& verdict, const CheckOptions& options,
                                          const GivenModel* given, const VerifyOptions& limits) {
   if (given != nullptr) return verify_with(*given, history, verdict, options, limits);
-  if (verdict.custom_model) return verify_custom(history, verdict, options, limits);
   return verify(history, verdict, options, limits);
 }
 
@@ -121,7 +120,7 @@ Result<VerifiedVerdict> check_and_verify(const History& history, const AnyModel&
 
 Result<VerifiedVerdict> check_and_verify(const History& history, const CustomModel& model, CheckOptions options,
                                          bool wants_certificate) {
-  const auto search = [&](const CheckOptions& given) { return detail::check_model(history, model, given); };
+  const auto search = [&](const CheckOptions& given) { return check(history, model, given); };
   return check_then_verify(history, model.name, search, nullptr, std::move(options), wants_certificate);
 }
 

@@ -15,6 +15,7 @@
 #include "engines.hpp"
 #include "facts.hpp"
 #include "models/concrete.hpp"
+#include "recording_hints.hpp"
 
 namespace faultline {
 
@@ -406,7 +407,7 @@ class Recording {
         if (!engine.ok()) continue;
         if (excerpt_ != nullptr && judge(engine.value(), excerpt_->window) == VerdictKind::invalid) continue;
         if (judge_key(engine.value(), [](const Items& items) { return items; }) != VerdictKind::valid) continue;
-        const std::string option = value.is_integer() ? fmt::format("--initial {}", value.as_integer()) : "--initial";
+        const std::string option = initial_option(value);
         return fmt::format("If {} was the initial value, pass {}: then {} a legal order.", shown(value), option,
                            subject());
       }

@@ -150,13 +150,17 @@ CheckOptions options_of(const AnyModel& model, CheckOptions options) {
 }
 
 Result<Verdict> detail::check_model(const History& history, const AnyModel& model, const CheckOptions& options) {
-  return check(history, model, with_clock(options_of(model, options)));
+  return check(history, model, options_of(model, options));
 }
 
 Result<Verdict> detail::check_model(const History& history, const CustomModel& model, const CheckOptions& options) {
+  return check(history, model, options);
+}
+
+Result<Verdict> check(const History& history, const CustomModel& model, const CheckOptions& options) {
   if (auto known = refuse_unknown_functions(history, model); !known) return known.error();
   const CustomModel neutral{.name = std::string(neutral_model_name), .accepts = {}, .make_space = model.make_space};
-  auto verdict = check(history, neutral, with_clock(options));
+  auto verdict = search_custom(history, neutral, with_clock(options));
   if (!verdict) return verdict;
   verdict.value().model = model.name;
   verdict.value().custom_model = std::make_shared<const CustomModel>(model);

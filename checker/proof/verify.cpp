@@ -20,6 +20,7 @@
 #include "duties.hpp"
 #include "given_model.hpp"
 #include "judged_model.hpp"
+#include "models/custom.hpp"
 #include "models/set_answers.hpp"
 #include "mvcc/old_certificates.hpp"
 #include "mvcc/verifier/verify.hpp"
@@ -523,6 +524,7 @@ Result<Verification> verify(const History& history, const Certificate& certifica
 
 Result<Verification> verify(const History& history, const Verdict& verdict, const CheckOptions& reached_with,
                             const VerifyOptions& options) {
+  if (verdict.custom_model) return verify_custom(history, verdict, reached_with, options);
   return verify_verdict(history, verdict, reached_with, options, nullptr);
 }
 

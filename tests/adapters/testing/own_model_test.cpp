@@ -122,6 +122,24 @@ TEST(OwnModel, ALongOrderIsVerifiedWithoutKeepingItsStates) {
   EXPECT_LT(comparisons, 100 * count);
 }
 
+TEST(OwnModel, AVerdictKnowsItsModelWhenItIsVerified) {
+  const CheckOptions options{.certify = true};
+  for (const int second : {1, 3}) {
+    const History history = one_after_another("put", {{1, {}}, {2, second}});
+    const Verdict verdict = check(history, detail::erased(Exchanger{.name = "kv"}), options).value();
+    EXPECT_EQ(verdict.kind, second == 1 ? VerdictKind::valid : VerdictKind::invalid);
+    EXPECT_EQ(verify(history, verdict, options).value().outcome, Verification::Outcome::confirmed);
+  }
+}
+
+TEST(OwnModel, EveryWayToCheckKeepsATimeLimit) {
+  const History history = one_after_another("write", {{1, {}}});
+  const CheckOptions options{.time_limit = Duration()};
+  for (const auto& verdict : {check(history, "register", options), check(history, AnyModel(Register{}), options),
+                              check(history, detail::erased(Exchanger{}), options)})
+    EXPECT_NE(verdict.value().reason.find(stopped_by_time), std::string::npos) << verdict.value().reason;
+}
+
 TEST(OwnModel, ItsCertificateHoldsOnlyForItsRules) {
   const History history = one_after_another("exchange", {{1, {}}, {2, 1}});
   const Certificate stored =
