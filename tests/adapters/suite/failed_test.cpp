@@ -141,13 +141,14 @@ TEST(Failed, AFailureThatIsNotReachedIsNoSuccessAndStaysAFailure) {
 }
 
 TEST(SharedLack, OnlyALackOfSnapshotsRulesOutTheOtherTestsOfSnapshots) {
-  for (const auto& [skipped, state] :
-       {std::pair("plain", SuiteState::inapplicable), {"deletion+idle", SuiteState::passed}}) {
+  for (const auto& [skipped, is_shared] : {std::pair("plain", true), {"deletion+idle", false}}) {
     FakeSuite suite;
     suite.play([variant = skipped](const ComposedEpisode& one) {
       return one.test == "snapshot-install" && one.variant == variant ? Behaviour::is_skipped : Behaviour::passes;
     });
-    EXPECT_EQ(suite.test("late-snapshot").state(), state) << skipped;
+    // Some variants of that test are played before the lack is known.
+    const auto is_ruled_out = [](const SuiteCase& one) { return one.test == "late-snapshot" && !one.lack.empty(); };
+    EXPECT_EQ(std::ranges::any_of(suite.cases, is_ruled_out), is_shared) << skipped;
   }
 }
 
