@@ -172,6 +172,7 @@ class Check {
     verdict_.failed_operations = keys_->failed();
     verdict_.open_operations = keys_->open();
     verdict_.ignored = keys_->ignored();
+    verdict_.unchecked = keys_->unchecked();
     if (!may_hold_verdicts()) {
       verdict_.unfinished = stopped_by_memory;
       conclude();

@@ -320,9 +320,10 @@ void Preparation::tell_answers() {
     if (!other.is_null())
       said += fmt::format(", {}{}", clip(other.to_string(), longest), count > 2 ? " and so on" : "");
     const bool values = specs_[f]->answer == Answer::replaced && !other.is_null();
-    ignored_.push_back(fmt::format("{} answered {}: {}{}", many(count, history_->functions()[f]), said,
-                                   answers_not_judged,
-                                   values ? " (--returns previous takes them for the values that were replaced)" : ""));
+    const std::string answered = fmt::format("{} answered {}", many(count, history_->functions()[f]), said);
+    const std::string remedy = values ? " (--returns previous takes them for the values that were replaced)" : "";
+    ignored_.push_back(fmt::format("{}: {}{}", answered, answers_not_judged, remedy));
+    unchecked_.push_back(answered + remedy);
   }
 }
 

@@ -69,6 +69,7 @@ class Preparation {
   [[nodiscard]] std::size_t failed() const { return failed_; }  // dropped, certainly no effect
   [[nodiscard]] std::size_t open() const { return open_; }      // info or never completed
   [[nodiscard]] const std::vector<std::string>& ignored() const { return ignored_; }
+  [[nodiscard]] const std::vector<std::string>& unchecked() const { return unchecked_; }  // as in Verdict
   [[nodiscard]] std::uint64_t bytes() const { return (by_key_.capacity() + ends_.capacity()) * sizeof(OperationIndex); }
 
  private:
@@ -121,7 +122,7 @@ class Preparation {
   std::vector<Answers> answers_;  // by FunctionId
   SetAnswers set_answers_;
   bool mortal_ = false;  // some keys were put with a time to live
-  std::vector<std::string> ignored_;
+  std::vector<std::string> ignored_, unchecked_;
   std::string unfinished_;
 };
 

@@ -72,16 +72,6 @@ Result<void> confirm_verdict(const History& history, const CheckOptions& options
   return {};
 }
 
-void warn_of_unjudged_answers(VerifiedVerdict& checked) {
-  const std::string mark = fmt::format(": {}", answers_not_judged);
-  for (const std::string& remark : checked.verdict.ignored) {
-    const std::size_t at = remark.find(mark);
-    if (at == std::string::npos) continue;
-    checked.warnings.push_back(remark);
-    checked.verdict.unchecked.push_back(remark.substr(0, at) + remark.substr(at + mark.size()));
-  }
-}
-
 // `given` is the model that verifies if neither its name nor the verdict can make it, or null.
 Result<VerifiedVerdict> check_then_verify(const History& history, std::string_view model,
                                           const std::function<Result<Verdict>(const CheckOptions&)>& search,
@@ -92,7 +82,7 @@ Result<VerifiedVerdict> check_then_verify(const History& history, std::string_vi
   auto verdict = search(options);
   if (!verdict) return verdict.error();
   VerifiedVerdict checked{.verdict = std::move(verdict).value()};
-  warn_of_unjudged_answers(checked);
+  for (const std::string& part : checked.verdict.unchecked) checked.warnings.push_back("not checked: " + part);
   if (before_verifying && checked.verdict.kind != VerdictKind::unknown) before_verifying(checked.verdict);
   if (auto confirmed = confirm_verdict(history, options, given, checked); !confirmed) return confirmed.error();
   if (wants_certificate) {

@@ -8,12 +8,12 @@
 
 #include <faultline/text.hpp>
 
-#include "alternation.hpp"
 #include "explain/classes/classify.hpp"
 #include "original.hpp"
 #include "recording.hpp"
+#include "registers/alternation.hpp"
+#include "registers/widest.hpp"
 #include "txn/excerpt.hpp"
-#include "widest.hpp"
 
 namespace faultline {
 

@@ -8,7 +8,7 @@
 
 #include <faultline/explain.hpp>
 
-#include "key_excerpt.hpp"
+#include "registers/key_excerpt.hpp"
 
 namespace faultline {
 

@@ -7,7 +7,7 @@
 
 #include <string>
 
-#include "key_excerpt.hpp"
+#include "registers/key_excerpt.hpp"
 
 namespace faultline {
 

@@ -30,7 +30,7 @@ struct Core {
 struct Focus {
   std::vector<OperationIndex> relaxed_first = {};  // These are in no core.
   std::vector<OperationIndex> relaxed_last = {};   // These stay in the core if it can do without others instead.
-  // The items are an excerpt whose window begins at this write (key_excerpt.hpp). None: they are complete.
+  // The items are an excerpt whose window begins at this write (registers/key_excerpt.hpp). None: they are complete.
   OperationIndex earliest_start = none;
 
   static constexpr std::size_t most_without_start = 32;  // operations in a core of an excerpt

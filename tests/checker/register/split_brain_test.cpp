@@ -4,7 +4,7 @@
 #include <faultline/verified.hpp>
 
 #include "alternations.hpp"
-#include "checker/explain/alternation.hpp"
+#include "checker/explain/registers/alternation.hpp"
 #include "tests/support/cases.hpp"
 #include "tests/support/split_brain.hpp"
 

@@ -246,9 +246,7 @@ Result<std::string> refuse_guesses(const Loaded& loaded, const Verdict& verdict,
         fmt::format("the level {} depends on which client did what, but the file names no clients", level),
         fmt::format("name their field with {}, or check linearizability", fields_with(settings, "process=PATH")));
   }
-  const bool drops_answers = !level.empty() || std::ranges::any_of(verdict.ignored, [&](const std::string& text) {
-    return holds(text, answers_not_judged);
-  });
+  const bool drops_answers = !level.empty() || !verdict.unchecked.empty();
   const bool has_other_readings = loaded.layout.is_mapped || !loaded.layout.unread.empty() || drops_answers;
   // The properties of a program are given every field.
   if (verdict.engine == properties_engine) return std::string();

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "shrink.hpp"
+#include "explain/shrink.hpp"
 
 namespace faultline {
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "facts.hpp"
+#include "explain/facts.hpp"
 #include "models/kv_register.hpp"
 #include "register/prices/refuter.hpp"
 
@@ -83,12 +83,12 @@ std::string alternation_sentence(const Facts& facts, const std::vector<Value>& v
       is_read ? facts.saw(last) : facts.act(last) + (last.call.failed ? " failed" : " succeeded");
   std::string counting;
   if (timeouts == 1) counting = ", even with the one whose outcome is unknown";
-  if (timeouts > 1) counting = fmt::format(", even with all {} whose outcome is unknown", timeouts);
+  if (timeouts == 2) counting = ", even with both whose outcome is unknown";
+  if (timeouts > 2) counting = fmt::format(", even with all {} whose outcome is unknown", timeouts);
   return fmt::format(
-      "Between {} and {}, {} would have to change to {} more often than operations can have written {}{}. That stretch "
-      "ends when {}.",
+      "Between {} and {}, {} would need more changes to {} than operations can have made{}. That stretch ends when {}.",
       place(facts.history(), first.invoked), facts.where(last), facts.key_name("the register"), any_of_values(values),
-      values.size() == 1 ? "it" : "them", counting, ending);
+      counting, ending);
 }
 
 bool has_unknown_outcome(const History& history, const Item& item) {

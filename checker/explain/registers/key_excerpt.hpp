@@ -16,8 +16,8 @@
 #include <optional>
 #include <vector>
 
+#include "explain/shrink.hpp"
 #include "register/register.hpp"
-#include "shrink.hpp"
 
 namespace faultline {
 
