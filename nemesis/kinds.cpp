@@ -261,7 +261,13 @@ action::Any read_enospc(Parameters& p) {
 
 action::Any read_slow_disk(Parameters& p) {
   p.need("latency");
-  return action::SlowDisk{p.duration("latency").value_or(Duration()), p.count("nth").value_or(0)};
+  action::SlowDisk slow{p.duration("latency").value_or(Duration()), p.count("nth").value_or(0)};
+  constexpr std::array<std::string_view, 3> calls{"write", "fsync", "rename"};
+  if (const auto call = p.word("snapshot_call", calls))
+    slow.snapshot_call = action::find_disk_call(calls.at(*call)).value();
+  if (slow.snapshot_call && slow.nth_change > 0)
+    p.refuse(Error::bad_input("only one call can be held", R"(remove "nth" or "snapshot_call")"));
+  return slow;
 }
 
 action::Any read_bit_flip(Parameters& p) {

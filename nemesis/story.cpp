@@ -241,6 +241,8 @@ std::string disk_text(const Fault& fault) {
                        p.get("pages") == Value("keep") ? "" : ", and its pages are dropped");
   }
   if (fault.kind == "enospc") return fmt::format("{} is full after {} more", disk, text_of(p.get("bytes")));
+  if (fault.kind == "slow_disk" && !p.get("snapshot_call").is_null())
+    return fmt::format("{} holds the {} of its next snapshot", disk, text_of(p.get("snapshot_call")));
   if (fault.kind == "slow_disk" && !p.get("nth").is_null())
     return fmt::format("{} holds its file call {}", disk, text_of(p.get("nth")));
   if (fault.kind == "slow_disk") return fmt::format("{} takes {} for a call", disk, text_of(p.get("latency")));

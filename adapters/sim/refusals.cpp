@@ -51,8 +51,9 @@ struct Refusal {
     return Error::bad_input("fault 'crash_point' with 'hold' is not available in the simulator", "remove 'hold'");
   }
   Result<void> operator()(const action::SlowDisk& slow) const {
-    if (slow.nth_change == 0) return hits_somebody();
-    return Error::bad_input("fault 'slow_disk' with 'nth' is not available in the simulator", "remove 'nth'");
+    if (slow.nth_change == 0 && !slow.snapshot_call) return hits_somebody();
+    const std::string name = slow.snapshot_call ? "'snapshot_call'" : "'nth'";
+    return Error::bad_input("fault 'slow_disk' with " + name + " is not available in the simulator", "remove " + name);
   }
   Result<void> operator()(const action::Administer&) const {
     return Error::bad_input("fault 'action' is not available in the simulator", "run it live");

@@ -146,7 +146,8 @@ struct FullDisk {
 };
 struct SlowDisk {
   Duration latency{};
-  std::uint64_t nth_change = 0;  // not 0: only this call waits, counted as by CrashPoint::at_any_change
+  std::uint64_t nth_change = 0;                // not 0: only this call waits, counted as by CrashPoint::at_any_change
+  std::optional<DiskCall> snapshot_call = {};  // Only the first such call on a new snapshot's file waits.
 };
 struct BitFlip {
   std::uint64_t bits = 1;

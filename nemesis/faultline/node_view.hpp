@@ -13,6 +13,7 @@ struct DiskActivity {
   std::uint64_t new_files = 0;     // created or renamed
   std::uint64_t logged_bytes = 0;  // written to files that had been synced before, as a log has and a snapshot has not
   std::uint64_t snapshot_files = 0;  // the new files whose paths contain `snap` or `checkpoint`
+  std::uint64_t held_calls = 0;      // of those files, by `slow_disk` with `snapshot_call`
 };
 
 struct NodeView {

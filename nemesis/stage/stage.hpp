@@ -80,6 +80,7 @@ struct TestState {
   std::shared_ptr<composed::Receipt> resent_write;     // of the write whose reply is lost
   Id transfer = 0;                                     // the last request for one
   std::int64_t transfer_term = 0;
+  std::int64_t elected_term = 0;  // of the last election that a step has steered
   std::optional<FirstChange> first_change;
   bool has_failing_disk = false, has_reset_sender = false, withholds_entries = false;
   bool is_resumed = false;

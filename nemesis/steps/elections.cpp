@@ -40,6 +40,7 @@ void stop_winner(Stage& stage, const Node& winner, const Nodes& group, const Ele
   std::erase(voters, *winner);
   stage.filter().freeze();
   stage.state().commit_marks[*winner] = stage.commit(*winner);
+  stage.state().elected_term = stage.term(*winner);
   stage.tell(fmt::format("{} wins term {} with {}, and its first messages are held.", *winner, stage.term(*winner),
                          listed(voters)),
              stage.as_leader(*winner));
@@ -119,6 +120,13 @@ void Scenario::elect(const Node& candidate, const Group& voters) {
       if (election->winner != *candidate) return stage.miss(election->winner + " won instead of " + *candidate);
       stop_winner(stage, candidate, group, *election);
     });
+  });
+}
+
+void Scenario::expect_no_successor(const Node& leader) {
+  add([=](Stage& stage) { stage.look(*leader); });
+  add([=](Stage& stage) {
+    if (!stage.leads_term(*leader, stage.state().elected_term)) stage.doubt(*leader + " lost its leadership too early");
   });
 }
 

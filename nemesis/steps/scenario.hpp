@@ -175,6 +175,8 @@ class Scenario {
   Node elect(const Group& group);
   // The same, if the candidate wins.
   void elect(const Node& candidate, const Group& voters);
+  // The variant is not reached if any node has won a later term since this one was elected.
+  void expect_no_successor(const Node& leader);
   // The links stay as they are. Returns the group's new leader.
   Node await_leader(const Group& group);
   // For a while only the candidate's requests and their answers arrive. It may win or lose.
@@ -314,6 +316,12 @@ class Scenario {
   void unless_sent_snapshot(const Node& follower, const std::function<void()>& steps);
   // As await_catch_up(). The steps follow only if the messages show that the follower was sent a snapshot.
   void await_catch_up_by_entries(const Node& follower, const Node& leader, const std::function<void()>& otherwise);
+
+  // --- slow_snapshots.cpp ---
+  // The follower begins a snapshot of its own, and waits at the first such call on its file: write, fsync or rename.
+  void hold_own_snapshot(const Node& follower, const Node& leader, const std::string& call);
+  // All links work until the follower has been sent the leader's snapshot. Then its held call continues.
+  void overtake_own_snapshot(const Node& follower, const Node& leader);
 
   // --- nodes.cpp: processes and disks ---
   void kill(const Node& node);

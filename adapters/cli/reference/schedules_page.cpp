@@ -115,6 +115,9 @@ constexpr ReferenceRow kind_parameters[] = {
     {"enospc", "bytes", "Required: the size that still fits on the disk"},
     {"slow_disk", "latency", "Required: the delay of a call"},
     {"slow_disk", "nth", "Only this one of the calls that change a file waits, and no longer than the fault lasts"},
+    {"slow_disk", "snapshot_call",
+     "Instead of `nth`: only the first `write`, `fsync` or `rename` of a new file waits whose path has `snap` or "
+     "`checkpoint`"},
     {"bit_flip", "bits", "The number of bits. Default: 1"},
     {"bit_flip", "file", "A glob. Default: any file"},
     {"bit_flip", "lasting", "`true`: healing leaves the damage, and the node is compared with the others if it serves"},

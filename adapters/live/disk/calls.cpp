@@ -118,7 +118,10 @@ std::optional<Answer> Calls::before(DiskCall call, const std::string& path, bool
   if (state_.rules.empty()) return std::nullopt;
   if (progress_ == Progress::fresh) {
     if (changes_file) state_.rules.count_change(call, path);
-    if (const WatchRule* met = state_.rules.watch(call, path, false)) return Held{met->holds, {}};
+    if (const WatchRule* met = state_.rules.watch(call, path, false)) {
+      if (met->is_of_new_snapshot) ++state_.seen.activity.held_calls;
+      return Held{met->holds, {}};
+    }
   }
   if (progress_ != Progress::was_slowed) {
     if (const Duration delay = state_.rules.delay(call); delay > Duration::zero()) return Later{delay};

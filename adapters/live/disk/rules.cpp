@@ -39,6 +39,11 @@ std::uint64_t awaited_change(const Rule& rule, [[maybe_unused]] std::string_view
 
 }  // namespace
 
+bool is_named_like_snapshot(std::string_view path) {
+  constexpr std::array<std::string_view, 3> words{"snap", "Snap", "checkpoint"};
+  return std::ranges::any_of(words, [path](std::string_view word) { return path.find(word) != path.npos; });
+}
+
 DiskSupervisor::RuleId Rules::add(DiskRule rule) {
   rules_.emplace(next_, Active{.rule = std::move(rule), .effect = {}});
   return next_++;
@@ -75,6 +80,10 @@ bool Rules::slows_writes() const {
 
 void Rules::count_change(DiskCall call, std::string_view path) {
   for (auto& [id, active] : rules_) {
+    const auto* watch = std::get_if<WatchRule>(&active.rule);
+    const bool awaits_snapshot = watch != nullptr && watch->is_of_new_snapshot && !active.fired;
+    if (awaits_snapshot && (call == DiskCall::open || call == DiskCall::mkdir) && is_named_like_snapshot(path))
+      active.new_snapshots.emplace(path);
     const auto awaited = std::visit([path](const auto& rule) { return awaited_change(rule, path); }, active.rule);
     if (active.effect.changes >= awaited || !active.changes.add(call, path)) continue;
     constexpr std::size_t most_earlier_changes = 5;
@@ -109,7 +118,8 @@ const WatchRule* Rules::watch(DiskCall call, std::string_view path, bool after) 
   const WatchRule* met = nullptr;
   for (auto& [id, active] : rules_) {
     const auto* rule = std::get_if<WatchRule>(&active.rule);
-    if (rule == nullptr || !active.reaches(*rule, call, path, after)) continue;
+    if (rule == nullptr || (rule->is_of_new_snapshot && !active.new_snapshots.contains(path))) continue;
+    if (!active.reaches(*rule, call, path, after)) continue;
     rule->seen();
     met = rule;
   }

@@ -5,11 +5,14 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "changes.hpp"
 
 namespace faultline::live::disk {
+
+bool is_named_like_snapshot(std::string_view path);
 
 class Rules {
  public:
@@ -52,6 +55,7 @@ class Rules {
     std::uint64_t seen = 0;
     bool fired = false;
     ChangeCounter changes = {};
+    std::set<std::string, std::less<>> new_snapshots = {};  // for WatchRule::is_of_new_snapshot
 
     [[nodiscard]] bool is_at_change(std::uint64_t nth, DiskCall call, std::string_view path) const;
     // Fires a CrashRule or a WatchRule if this is its call.

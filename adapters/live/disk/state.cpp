@@ -77,9 +77,7 @@ void State::bound(const FileId& id, const std::string& path) {
 
 void State::add_change(EntryChange change) {
   if (!change.to.empty()) ++seen.activity.new_files;
-  for (const char* word : {"snap", "Snap", "checkpoint"}) {
-    if (change.to.find(word) != std::string::npos) ++seen.activity.snapshot_files;
-  }
+  if (is_named_like_snapshot(change.to)) ++seen.activity.snapshot_files;
   if (change.kind != EntryChange::Kind::rename) ever_synced_.erase(change.file);
   log.entries.add(std::move(change));
   if (log.entries.changes().size() > most_changes) let_go(log.entries.settle_oldest(most_changes / 2));

@@ -141,6 +141,26 @@ void crash_point(Scenario& t) {
   });
 }
 
+void overtaken_snapshot(Scenario& t) {
+  const auto [leader, slow, third] = t.cluster();
+  std::string call = "fsync";
+  for (const char* other : {"write", "rename"}) {
+    if (t.has(other)) call = other;
+  }
+  const bool is_held = t.decisive(Fact::snapshot_overtaken);
+  if (is_held) t.hold_own_snapshot(slow, leader, call);
+  t.talk({leader, third});
+  t.outgrow(leader, slow);
+  t.lose_held();
+  if (is_held) t.overtake_own_snapshot(slow, leader);
+  t.talk_all();
+  t.await_catch_up(slow, leader);
+  t.write(leader);  // The log now has a gap between the older snapshot and this entry.
+  t.await_catch_up(slow, leader);
+  t.restart(slow);
+  t.await_catch_up(slow, leader);
+}
+
 }  // namespace
 
 Topic durability_tests() {
@@ -196,6 +216,19 @@ Topic durability_tests() {
        .script = crash_point,
        .harms = {Harm::wrong_data, Harm::crash, Harm::lag, Harm::lost_term},
        .relies_on = {"synced-write", "synced-compaction", "synced-truncation", "stale-tail", "snapshot-install"}},
+      {.name = "overtaken-snapshot",
+       .title = "A node's own snapshot gives way to a newer one",
+       .failure = {"A snapshot that was overtaken by a newer one led to wrong data", wrong_data()},
+       .story = "A follower is held at a file call of its own snapshot while it is sent the leader's newer one. It "
+                "then restarts.",
+       .source = "Ongaro's thesis, section 5.1",
+       .advice =
+           "Look at what a finished snapshot does if a newer one has been installed meanwhile, and at which files "
+           "an installation removes.",
+       .variants = {"plain", "write", "rename"},
+       .script = overtaken_snapshot,
+       .harms = damage_or_stalls(),
+       .relies_on = {"snapshot-install"}},
       {.name = "failed-write",
        .title = "A failed disk write does not count",
        .failure = {"A failed disk write led to wrong data", wrong_data()},

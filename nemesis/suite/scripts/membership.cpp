@@ -99,6 +99,21 @@ void missed_change(Scenario& t) {
   t.age(absent);
 }
 
+void unknown_leader(Scenario& t) {
+  const auto [first, absent, third] = t.cluster();
+  t.kill(absent);
+  const Node newcomer = t.add_voter();
+  t.await_catch_up(newcomer, first);
+  const bool is_unknown = t.decisive(Fact::caught_up);
+  const Node leader = is_unknown ? newcomer : third;
+  t.elect(leader, {first, is_unknown ? third : newcomer});
+  t.talk_all();
+  t.await_catch_up(first, leader);
+  t.start(absent);
+  t.await_catch_up(absent, leader);
+  t.expect_no_successor(leader);
+}
+
 void unwritten_change(Scenario& t) {
   const auto [leader, a, b] = t.cluster();
   t.fail_disk(leader, [&t, old = leader] {
@@ -162,6 +177,15 @@ Topic membership_tests() {
        .variants = {"snapshot", "compact+restart", "learner+snapshot"},
        .script = missed_change,
        .harms = damage_or_stalls()},
+      {.name = "unknown-leader",
+       .title = "A returning node follows a leader that it has never heard of",
+       .story = "A member joins and becomes the leader while a follower is down. That follower returns.",
+       .source = "Ongaro's thesis, section 4.1",
+       .advice = "Look at whether a node accepts entries from outside its configuration, and at how it learns where to "
+                 "send its replies.",
+       .variants = {"plain"},
+       .script = unknown_leader,
+       .harms = stalls()},
       {.name = "unwritten-change",
        .title = "A change that was not written has no effect",
        .failure = {"The cluster did not recover from a member change that was not written", no_recovery()},

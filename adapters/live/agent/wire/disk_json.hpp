@@ -37,9 +37,14 @@ inline nlohmann::json to_json(const DiskRule& rule) {
             {"file", crash->file}, {"any", crash->at_any_change}};
   }
   const auto& watch = std::get<WatchRule>(rule);
-  return {
-      {"kind", "watch"},    {"call", static_cast<int>(watch.call)}, {"nth", watch.nth},          {"after", watch.after},
-      {"file", watch.file}, {"holds", watch.holds != nullptr},      {"any", watch.at_any_change}};
+  return {{"kind", "watch"},
+          {"call", static_cast<int>(watch.call)},
+          {"nth", watch.nth},
+          {"after", watch.after},
+          {"file", watch.file},
+          {"holds", watch.holds != nullptr},
+          {"any", watch.at_any_change},
+          {"snapshot", watch.is_of_new_snapshot}};
 }
 
 inline Result<DiskRule> rule_from_json(const nlohmann::json& json) {
@@ -63,7 +68,8 @@ inline Result<DiskRule> rule_from_json(const nlohmann::json& json) {
   auto file = json.at("file").get<std::string>();
   const bool is_any = json.value("any", false);
   if (kind == "crash") return DiskRule(CrashRule{static_cast<DiskCall>(call), nth, after, std::move(file), {}, is_any});
-  return DiskRule(WatchRule{static_cast<DiskCall>(call), nth, after, std::move(file), {}, {}, is_any});
+  return DiskRule(WatchRule{
+      static_cast<DiskCall>(call), nth, after, std::move(file), {}, {}, is_any, json.value("snapshot", false)});
 }
 
 inline nlohmann::json to_json(const FileEdit& edit) {

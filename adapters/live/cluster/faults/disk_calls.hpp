@@ -184,11 +184,15 @@ class Handler<action::SlowDisk> final : public RuleHandler {
 
  private:
   Result<DiskSupervisor::RuleId> add(std::size_t at, DiskRule rule) override {
-    if (asked_.nth_change == 0) return RuleHandler::add(at, std::move(rule));
+    if (asked_.nth_change == 0 && !asked_.snapshot_call) return RuleHandler::add(at, std::move(rule));
     const auto due = ends_of_holds_.emplace_back(std::make_shared<std::atomic<Instant>>());
-    return RuleHandler::add(at, WatchRule{DiskCall::write, asked_.nth_change, false, "",
-                                          [due, latency = asked_.latency] { *due = steady_now() + latency; },
-                                          [due] { return steady_now() < due->load(); }, true});
+    return RuleHandler::add(at, WatchRule{.call = asked_.snapshot_call.value_or(DiskCall::write),
+                                          .nth = asked_.snapshot_call ? 1 : asked_.nth_change,
+                                          .file = {},
+                                          .seen = [due, latency = asked_.latency] { *due = steady_now() + latency; },
+                                          .holds = [due] { return steady_now() < due->load(); },
+                                          .at_any_change = !asked_.snapshot_call,
+                                          .is_of_new_snapshot = asked_.snapshot_call.has_value()});
   }
 
   Result<void> removed(std::size_t at, const DiskRuleEffect& effect, Rng& rng) override {

@@ -94,6 +94,7 @@ struct WatchRule {
   std::function<void()> seen;
   std::function<bool()> holds;
   bool at_any_change = false;
+  bool is_of_new_snapshot = false;  // Only the files count that are made from now on, and are named like a snapshot.
 };
 using DiskRule = std::variant<ErrorRule, SyncErrorRule, SpaceRule, SlowRule, CrashRule, WatchRule>;
 

@@ -1,0 +1,106 @@
+// The steps in which a follower is held at a file call while it writes a snapshot of its own.
+#include <fmt/format.h>
+
+#include "drawing/draw.hpp"
+#include "nemesis/stage/stage.hpp"
+#include "scenario.hpp"
+
+namespace faultline::suite {
+namespace {
+
+DiskActivity disk_activity(const Stage& stage, const NodeName& node) {
+  return stage.disk(node).value_or(DiskActivity());
+}
+
+// Gets the follower to begin a snapshot, by the action or else by writes, until a call of it is held.
+struct SnapshotWait {
+  Stage* stage;
+  NodeName follower, leader;
+  std::string call;
+  DiskActivity before;
+  std::uint64_t written = 0;
+
+  [[nodiscard]] bool is_held() const { return disk_activity(*stage, follower).held_calls > before.held_calls; }
+  [[nodiscard]] bool has_begun() const {
+    return disk_activity(*stage, follower).snapshot_files > before.snapshot_files;
+  }
+
+  void provoke() {
+    const Setting& setting = stage->setting();
+    const bool has_action = !setting.episode.compaction.empty();
+    for (std::uint64_t n = 0; n < (has_action ? 1 : setting.episode.writes); ++n, ++written) {
+      const std::uint64_t key = setting.filler_keys[written % setting.filler_keys.size()];
+      stage->clients().send({composed::ClientRequest::Kind::put, key, leader});
+    }
+    stage->require([*this] { return stage->clients().is_done(); }, stage->patience(8),
+                   leader + " did not commit the writes for a snapshot");
+    if (has_action) stage->then([*this] { stage->start_action(stage->setting().episode.compaction, follower); });
+    stage->await([*this] { return has_begun(); }, has_action ? stage->patience(3) : stage->elections(0.2));
+    stage->await([*this] { return is_held() || !has_begun(); }, stage->patience(1));
+    stage->then([*this, has_action] { conclude(has_action); });
+  }
+
+  void conclude(bool has_action) const {
+    constexpr std::uint64_t most_writes = 500;
+    if (is_held()) {
+      return stage->tell(fmt::format("{} begins a snapshot of its own, whose {} is held.", follower, call),
+                         {Changed::slow_disk, {follower}});
+    }
+    if (has_begun()) return stage->rule_out(fmt::format("a node's own snapshot has no call “{}”", call));
+    if (has_action || written >= most_writes)
+      return stage->rule_out("a follower made no new file with `snap` or `checkpoint` in its path");
+    SnapshotWait(*this).provoke();
+  }
+};
+
+}  // namespace
+
+void Scenario::hold_own_snapshot(const Node& follower, const Node& leader, const std::string& call) {
+  needs_.groups.insert("disk");
+  needs_.snapshot = true;
+  add([=](Stage& stage) {
+    if (!stage.disk(*follower)) return stage.rule_out("the file calls of a node cannot be seen from here");
+    const SnapshotWait wait{&stage, *follower, *leader, call, disk_activity(stage, *follower)};
+    const Duration longer_than_any_test = std::chrono::minutes(10);
+    stage.state().strikes[*follower] = stage.inject(composed::fault_on(
+        {*follower}, "slow_disk", {{"latency", exact(longer_than_any_test)}, {"snapshot_call", call}}));
+    stage.then([wait] { SnapshotWait(wait).provoke(); });
+  });
+}
+
+// A node that waits for its own snapshot may not apply the leader's, so its commit index or a message is evidence enough.
+void Scenario::overtake_own_snapshot(const Node& follower, const Node& leader) {
+  add([=](Stage& stage) { stage.look(*leader); });
+  add([=](Stage& stage) {
+    const auto has_committed = [=, &stage, goal = stage.commit(*leader)] {
+      stage.poll(*follower);
+      return stage.sees_positions() && stage.commit(*follower) >= goal;
+    };
+    const auto was_sent = [=, &stage, before = stage.filter().seen().snapshots_to(*follower)] {
+      return stage.filter().seen().snapshots_to(*follower) > before;
+    };
+    stage.filter().watch(*follower);
+    stage.connect_all();
+    stage.tell("All links work again.");
+    stage.await([=] { return has_committed() || was_sent(); }, stage.patience(4),
+                [=, &stage](bool is_overtaken) {
+                  if (!is_overtaken) {
+                    stage.state().lack = "a follower was not seen to get its leader's snapshot while it wrote its own";
+                    return;
+                  }
+                  stage.see(Fact::snapshot_overtaken);
+                  stage.tell(fmt::format("{} is sent the newer snapshot of {}.", *follower, *leader));
+                });
+    stage.await(has_committed, stage.elections(0.5));
+    stage.let_react(*follower, stage.elections(0.2));  // Older files are removed only after the installation.
+  });
+  add([=](Stage& stage) {
+    const Stage::Id hold = stage.state().strikes.extract(*follower).mapped();
+    stage.nemesis().stop(hold);
+    stage.await_fault(hold);
+    stage.tell(fmt::format("The held call of {} continues.", *follower), {Changed::disk_works, {*follower}});
+    stage.let_react(*follower, stage.elections(0.2));
+  });
+}
+
+}  // namespace faultline::suite
