@@ -17,7 +17,7 @@ constexpr std::size_t body_at = message_at + 2 + 4 * 8;
 constexpr std::size_t entries_at = body_at + 4 * 8;  // of an append, how many
 
 // By kind of frame, from 2, and by kind of message, from 0.
-constexpr std::array<std::string_view, 4> words{"Forward", "Refused", "LeaseQuestion", "LeaseReport"};
+constexpr std::array<std::string_view, 5> words{"Forward", "Refused", "LeaseQuestion", "LeaseReport", "Introduction"};
 constexpr std::array<std::string_view, 12> messages{"Hello",
                                                     "RequestVote",
                                                     "RequestVoteReply",
@@ -54,13 +54,14 @@ std::string_view PeerFramer::name(std::string_view frame) const {
 }
 
 std::span<const std::string_view> PeerFramer::names() const {
-  static constexpr std::array<std::string_view, 19> all{"AppendEntries",
+  static constexpr std::array<std::string_view, 20> all{"AppendEntries",
                                                         "AppendEntriesReply",
                                                         "Forward",
                                                         "Heartbeat",
                                                         "Hello",
                                                         "InstallSnapshot",
                                                         "InstallSnapshotReply",
+                                                        "Introduction",
                                                         "JoinReply",
                                                         "JoinRequest",
                                                         "LeaseQuestion",

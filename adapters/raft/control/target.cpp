@@ -7,6 +7,7 @@
 
 #include <faultline/etcd/probe.hpp>
 #include <faultline/etcd/target.hpp>
+#include <faultline/raft/host.hpp>
 
 #include "peer_framer.hpp"
 #include "role_log.hpp"
@@ -32,9 +33,9 @@ std::string milliseconds(Duration duration) {
   return fmt::format("{}ms", std::chrono::duration_cast<std::chrono::milliseconds>(duration).count());
 }
 
-// One admin call; what is so already is success, says raftd.
-Result<void> change_members(std::string_view verb, const live::NodePlace& contact, const live::NodePlace& member,
-                            Duration limit) {
+// One admin call. It may be a repetition, so a change that has already been made is a success.
+Result<void> change_members(ChangeMembers::Kind kind, std::string_view verb, const live::NodePlace& contact,
+                            const live::NodePlace& member, Duration limit) {
   nlohmann::ordered_json body{{"ID", std::to_string(id_of(member))}};
   if (verb == "add") {
     body["peerURLs"] = {"http://" + member.addresses.peer_advertise.to_string()};
@@ -46,12 +47,14 @@ Result<void> change_members(std::string_view verb, const live::NodePlace& contac
                 {.path = fmt::format("/v3/cluster/member/{}", verb), .body = body.dump(), .writes = true}, limit);
   if (!reply) return reply.error();
   if (reply.value().status == 200) return {};
+  const auto refusal = nlohmann::json::parse(reply.value().body, nullptr, /*allow_exceptions=*/false);
+  if (refusal.is_object() && says_already_changed(kind, refusal.value("error", ""))) return {};
   return Error::environment(fmt::format("HTTP {} {}", reply.value().status, reply.value().body));
 }
 
-live::MembershipControl::Step member_step(std::string_view verb) {
-  return [verb](const live::NodePlace& contact, const live::NodePlace& member, Duration limit) {
-    return change_members(verb, contact, member, limit);
+live::MembershipControl::Step member_step(ChangeMembers::Kind kind, std::string_view verb) {
+  return [kind, verb](const live::NodePlace& contact, const live::NodePlace& member, Duration limit) {
+    return change_members(kind, verb, contact, member, limit);
   };
 }
 
@@ -97,7 +100,9 @@ std::unique_ptr<live::Target> make_target(live::TargetOptions options) {
   system.roles = [](const live::NodePlace& node) {
     return make_role_log(node.log_file.parent_path() / "events.jsonl");
   };
-  system.membership = {.remove = member_step("remove"), .add = member_step("add"), .promote = member_step("promote")};
+  system.membership = {.remove = member_step(ChangeMembers::Kind::remove, "remove"),
+                       .add = member_step(ChangeMembers::Kind::add_learner, "add"),
+                       .promote = member_step(ChangeMembers::Kind::promote, "promote")};
   return live::make_cluster_target(row.facts, std::move(options), std::move(system));
 }
 

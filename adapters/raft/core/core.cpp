@@ -274,7 +274,8 @@ Status Raft::status() const {
                                 .inflight_bytes = follower.inflight_bytes(),
                                 .snapshot_offset = follower.snapshot_offset(),
                                 .learner = !log_.config().is_voter(id),
-                                .heard = now_ - follower.heard() < options_.election_timeout});
+                                .heard = now_ - follower.heard() < options_.election_timeout,
+                                .silence = now_ - follower.heard()});
   }
   return status;
 }

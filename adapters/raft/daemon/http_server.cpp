@@ -107,11 +107,18 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void on_closed(std::uint64_t exchange, std::function<void()> callback) {
     if (is_current(exchange)) on_closed_ = std::move(callback);
   }
-  [[nodiscard]] std::size_t backlog() const { return pending_.size() + sending_.size(); }
+  void on_drained(std::uint64_t exchange, std::function<void()> callback) {
+    if (is_current(exchange)) on_drained_ = std::move(callback);
+    tell_if_drained();
+  }
 
  private:
   using Parser = http::request_parser<http::string_body>;
 
+  [[nodiscard]] std::size_t backlog() const { return pending_.size() + sending_.size(); }
+  void tell_if_drained() {
+    if (on_drained_ && backlog() == 0) asio::post(socket_.get_executor(), std::exchange(on_drained_, nullptr));
+  }
   [[nodiscard]] bool is_current(std::uint64_t exchange) const { return busy_ && exchange == exchange_ && !dropped_; }
   void renew_parser();
   void read();
@@ -130,7 +137,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::optional<Parser> parser_;
   std::string pending_;  // to be sent
   std::string sending_;  // being sent
-  std::function<void()> on_closed_;
+  std::function<void()> on_closed_, on_drained_;
   std::uint64_t exchange_ = 0;
   Steady::time_point deadline_ = Steady::time_point::max();
   bool busy_ = false;     // an exchange is under way
@@ -251,7 +258,7 @@ void Connection::begin_stream(std::uint64_t exchange, int status, std::string_vi
 
 void Connection::send_lines(std::uint64_t exchange, std::string_view lines) {
   if (!is_current(exchange) || lines.empty()) return;
-  if (backlog() + lines.size() > server_->options.stream_backlog_max) return drop();
+  if (backlog() > server_->options.stream_backlog_max) return drop();
   append_number(pending_, lines.size(), 16);
   pending_ += "\r\n";
   pending_ += lines;
@@ -269,6 +276,7 @@ void Connection::end_stream(std::uint64_t exchange) {
 void Connection::finish() {
   busy_ = false;
   on_closed_ = nullptr;
+  on_drained_ = nullptr;
   flush();
   understand();
 }
@@ -282,6 +290,7 @@ void Connection::flush() {
     if (error || self->dropped_) return self->drop();
     self->renew_deadline();
     self->flush();
+    self->tell_if_drained();
     if (!self->sending_.empty() || self->busy_) return;
     if (!self->keep_alive_) return self->drop();
     self->understand();
@@ -313,9 +322,8 @@ void Exchange::end_stream() const {
 void Exchange::on_closed(std::function<void()> callback) const {
   if (const auto connection = connection_.lock()) connection->on_closed(number_, std::move(callback));
 }
-std::size_t Exchange::backlog() const {
-  const auto connection = connection_.lock();
-  return connection ? connection->backlog() : 0;
+void Exchange::on_drained(std::function<void()> callback) const {
+  if (const auto connection = connection_.lock()) connection->on_drained(number_, std::move(callback));
 }
 
 Result<std::unique_ptr<HttpServer>> HttpServer::listen(asio::any_io_executor executor, const std::string& host,

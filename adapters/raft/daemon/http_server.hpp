@@ -69,8 +69,8 @@ class Exchange {
   void end_stream() const;
   // Called once if the client hangs up (or the server shuts down) before the exchange is over; never from within a call on it.
   void on_closed(std::function<void()> callback) const;
-  // Bytes of the stream that the client has not taken yet.
-  [[nodiscard]] std::size_t backlog() const;
+  // Called once, when the socket has taken all lines so far; never from within a call on the exchange.
+  void on_drained(std::function<void()> callback) const;
 
  private:
   std::weak_ptr<Connection> connection_;  // so that it may outlive server and executor

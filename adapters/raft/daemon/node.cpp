@@ -124,9 +124,10 @@ void Node::send_all(std::vector<Frame> frames) {
 }
 
 void Node::deliver(Output& output) {
+  for (const auto& [node, address] : output.addresses) ports_.locate(node, address);
   send_all(std::move(output.frames));
-  for (DiskJob& job : output.jobs) disk_tasks_->push({.job = std::move(job), .mark = {}, .retire = {}});
-  if (output.retire) disk_tasks_->push({.job = {}, .mark = {}, .retire = std::move(output.retire)});
+  for (DiskJob& job : output.jobs) disk_tasks_->push({.job = std::move(job), .mark = {}, .retained = {}});
+  if (!output.retained.empty()) disk_tasks_->push({.job = {}, .mark = {}, .retained = std::move(output.retained)});
   // One for a follower at a time, the newest: what a slow disk has not read by the next heartbeat is sent anew.
   for (Frame& chunk : output.chunks) {
     const NodeId to = chunk.to;
@@ -184,8 +185,8 @@ void Node::keep_disk() {
         if (auto marked = keeper_->mark(*task.mark); !marked) ports_.disk_failed(marked.error());
         post([snapshot = *task.mark](Host& host, Instant) { host.exported(snapshot); });
       }
-      if (task.retire) {
-        if (auto retired = keeper_->retire(*task.retire); !retired) ports_.disk_failed(retired.error());
+      if (!task.retained.empty()) {
+        if (auto retired = keeper_->retain(task.retained); !retired) ports_.disk_failed(retired.error());
       }
     }
     run(jobs);
@@ -194,18 +195,23 @@ void Node::keep_disk() {
 
 // --- Snapshot files -----------------------------------------------------------------------------------------------------------------
 
+void Node::write_snapshot(Export job) {
+  auto part = files_.write(std::move(job));
+  if (!part) ports_.disk_failed(part.error());
+  if (!part.value()) {
+    ports_.event({"warning", "no space is left for a snapshot: the log keeps growing"});
+    return post([](Host& host, Instant) { host.exported(std::nullopt); });
+  }
+  auto written = SnapshotFiles::finish(std::move(*part.value()));
+  if (!written) ports_.disk_failed(written.error());
+  disk_tasks_->push({.job = {}, .mark = std::move(written).value(), .retained = {}});
+}
+
 void Node::keep_files() {
   while (!file_tasks_->is_closed()) {
     for (FileTask& task : file_tasks_->take(Duration::max())) {
       if (task.write) {
-        auto written = files_.write(std::move(*task.write));
-        if (!written) ports_.disk_failed(written.error());
-        if (written.value()) {
-          disk_tasks_->push({.job = {}, .mark = std::move(written.value()), .retire = {}});
-        } else {
-          ports_.event({"warning", "no space is left for a snapshot: the log keeps growing"});
-          post([](Host& host, Instant) { host.exported(std::nullopt); });
-        }
+        write_snapshot(std::move(*task.write));
         continue;
       }
       auto& chunk = std::get<SnapshotChunk>(std::get<Message>(task.chunk->word).body);

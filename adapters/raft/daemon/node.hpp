@@ -35,6 +35,7 @@ struct DiskStats {
 };
 
 struct NodePorts {
+  std::function<void(NodeId node, const std::string& address)> locate;           // the owner's thread
   std::function<void(std::vector<std::pair<NodeId, std::string>> frames)> send;  // any thread
   std::function<void(const HostEvent& event)> event;                  // the owner's thread, or the file thread
   std::function<void(Host& host, std::vector<Answer> answers)> turn;  // the owner's thread, after each turn
@@ -64,6 +65,7 @@ class Node {
   void own();
   void keep_disk();
   void keep_files();
+  void write_snapshot(Export job);
   void deliver(Output& output);
   void send_all(std::vector<Frame> frames);
   void note_disk(std::size_t jobs, Duration took);
@@ -71,7 +73,7 @@ class Node {
   struct DiskTask {
     std::optional<DiskJob> job;
     std::optional<Snapshot> mark;
-    std::optional<Snapshot> retire;
+    std::vector<Snapshot> retained;
   };
   struct FileTask {
     std::optional<Export> write;

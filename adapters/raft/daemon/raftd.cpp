@@ -66,11 +66,9 @@ HostOptions host_options(const Settings& settings) {
   options.raft.check_quorum = settings.reads != ReadMode::local;
   options.raft.lease_reads = settings.reads == ReadMode::lease;
   options.raft.max_clock_drift = settings.max_clock_drift;
-  if (!settings.join) {
-    for (const auto& [id, address] : settings.cluster) {
-      options.raft.initial.push_back({.id = {id}, .stay = {1}, .address = to_text(address)});
-    }
-  }
+  std::vector<Member>& named = settings.join ? options.contacts : options.raft.initial;
+  for (const auto& [id, address] : settings.cluster)
+    named.push_back({.id = {id}, .stay = {1}, .address = to_text(address)});
   options.reads = settings.reads;
   options.snapshot_entries = settings.snapshot_entries;
   // With a longer tail, frequent snapshots would drop no entries, and no follower would be sent one.
@@ -133,7 +131,6 @@ class Raftd {
     events_.write("start", fmt::format("boot {:016x}, log to {}, snapshot {}", options.raft.boot,
                                        restored.stored.entries.empty() ? 0 : restored.stored.entries.back().index.value,
                                        restored.stored.snapshot ? restored.stored.snapshot->index.value : 0));
-    config_changed_ = true;
     auto host = std::make_unique<Host>(std::move(options), std::move(restored.stored), std::move(restored.store),
                                        Rng(random_number()), clock_->now());
     return connect(std::move(host), std::move(opened.value().keeper), SnapshotFiles(*disk_, keeper_options));
@@ -149,15 +146,11 @@ class Raftd {
             .stall_limit = std::max<Duration>(settings_.election_timeout, std::chrono::milliseconds(200)),
             .received = [this](NodeId from, std::vector<std::string> frames) { receive(from, std::move(frames)); },
             .event = [this](const std::string& text) { events_.write("peer", text); }});
-    for (const auto& [id, address] : settings_.cluster) peers_->set_address({id}, address.peer);
     node_ = std::make_unique<Node>(
         std::move(host), std::move(keeper), std::move(files), *clock_,
-        NodePorts{.send = [this](auto frames) { peers_->send(std::move(frames)); },
-                  .event =
-                      [this](const HostEvent& event) {
-                        if (event.kind == "config") config_changed_ = true;
-                        events_.write(event.kind, event.text);
-                      },
+        NodePorts{.locate = [this](NodeId node, const std::string& address) { locate(node, address); },
+                  .send = [this](auto frames) { peers_->send(std::move(frames)); },
+                  .event = [this](const HostEvent& event) { events_.write(event.kind, event.text); },
                   .turn = [this](Host& host_now, std::vector<Answer> answers) { turn(host_now, std::move(answers)); },
                   .disk_failed = [this](const Error& error) { give_up("disk_failed", error); }});
     service_.attach(*node_);
@@ -198,16 +191,11 @@ class Raftd {
                                             "remove the node from the cluster, start it with --join and add it again"));
     }
     service_.turn(host, std::move(answers));
-    if (std::exchange(config_changed_, false)) note_addresses(host.raft().config());
   }
 
-  // Members that were added later are in no --cluster list; those that are keep the address given there.
-  void note_addresses(const Config& config) {
-    for (const Member& member : config.members()) {
-      if (settings_.cluster.contains(member.id.value) || !peers_) continue;
-      if (const auto address = parse_member_address(member.address))
-        peers_->set_address(member.id, address.value().peer);
-    }
+  // On the owner's thread.
+  void locate(NodeId node, const std::string& text) {
+    if (const auto address = parse_member_address(text)) peers_->set_address(node, address.value().peer);
   }
 
   [[noreturn]] void give_up(std::string_view event, const Error& error) {
@@ -224,8 +212,7 @@ class Raftd {
   std::unique_ptr<storage::Disk> disk_;
   std::unique_ptr<Peers> peers_;
   std::unique_ptr<HttpServer> http_;
-  bool config_changed_ = false;  // the owner's
-  std::unique_ptr<Node> node_;   // last: its threads use all of the above
+  std::unique_ptr<Node> node_;  // last: its threads use all of the above
 };
 
 }  // namespace

@@ -8,6 +8,8 @@
 
 #include <boost/asio/post.hpp>
 
+#include <algorithm>
+
 #include "metrics.hpp"
 
 namespace faultline::raft::daemon {
@@ -19,7 +21,8 @@ using gateway::HttpReply;
 constexpr const char* etcd_version = "3.4.23";  // whose API this is
 constexpr const char* cluster_version = "3.4.0";
 constexpr const char* own_version = "0.1.0";
-constexpr std::size_t watch_bytes = 256U << 10U;
+constexpr std::size_t watch_bytes = 1U << 20U;  // A watch then waits until its client has taken them.
+constexpr Duration health_timeout = std::chrono::seconds(1);
 
 OutgoingReply outgoing(HttpReply reply, std::uint64_t applied = 0) {
   return {.status = reply.status,
@@ -188,6 +191,11 @@ void Service::ask(Host& host, Instant now, ExchangePtr exchange, gateway::Reques
     waiting.request = std::move(request);
     return wait(host, now, raft::Write{{.client = {}, .request = kv::LeaseKeepalive{first}}}, std::move(waiting));
   }
+  // As in etcd, a node is healthy if it can serve a linearizable read.
+  if (request.call == Call::health && host.raft().leader()) {
+    waiting.request = std::move(request);
+    return wait(host, now, raft::Read{.timeout = health_timeout}, std::move(waiting));
+  }
   answer_now(host, exchange, request);
 }
 
@@ -204,7 +212,7 @@ void Service::answer_now(Host& host, const ExchangePtr& exchange, const gateway:
     }
     case Call::status: return reply(exchange, status_of(host), host);
     case Call::member_list: return reply(exchange, members_of(host), host);
-    case Call::health: return reply(exchange, gateway::health_reply(static_cast<bool>(host.raft().leader())), host);
+    case Call::health: return reply(exchange, gateway::health_reply(false), host);
     case Call::metrics:
       return reply(
           exchange,
@@ -269,6 +277,8 @@ void Service::complete(Host& host, Waiting waiting, Answer answer) {
   if (std::holds_alternative<gateway::Keepalives>(waiting.request.content)) {
     return complete_keepalive(host, std::move(waiting), answer);
   }
+  if (call == Call::health)
+    return reply(waiting.exchange, gateway::health_reply(std::holds_alternative<Done>(answer.result)), host);
   if (const auto* failure = std::get_if<kv::Failure>(&answer.result)) {
     return reply(waiting.exchange, gateway::error_reply(call, *failure), host);
   }
@@ -358,12 +368,23 @@ void Service::poll_watches(Host& host) {
   if (watched_ == host.store().revision()) return;
   watched_ = host.store().revision();
   for (Watching& watching : watching_) {
-    for (;;) {
-      std::string lines = watching.session.poll(header(host), host.store(), watch_bytes);
-      if (lines.empty()) break;
-      deeds_.push_back([exchange = watching.exchange, lines = std::move(lines)] { exchange->send_lines(lines); });
-    }
+    if (watching.unconfirmed_bytes >= watch_bytes) continue;
+    std::string lines = watching.session.poll(header(host), host.store(), watch_bytes - watching.unconfirmed_bytes);
+    if (lines.empty()) continue;
+    watching.unconfirmed_bytes += lines.size();
+    deeds_.push_back([exchange = watching.exchange, lines = std::move(lines)] { exchange->send_lines(lines); });
+    if (watching.unconfirmed_bytes >= watch_bytes) resume_when_drained(watching.exchange);
   }
+}
+
+void Service::resume_when_drained(const ExchangePtr& exchange) {
+  const auto resume = [this, exchange](Host&, Instant) {
+    const auto watching = std::ranges::find(watching_, exchange, &Watching::exchange);
+    if (watching == watching_.end()) return;
+    watching->unconfirmed_bytes = 0;
+    watched_ = 0;
+  };
+  deeds_.push_back([this, exchange, resume] { exchange->on_drained([this, resume] { node_->post(resume); }); });
 }
 
 }  // namespace faultline::raft::daemon

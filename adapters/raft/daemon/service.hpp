@@ -44,6 +44,7 @@ class Service {
   struct Watching {
     ExchangePtr exchange;
     gateway::WatchSession session;
+    std::size_t unconfirmed_bytes = 0;  // sent since the connection was last seen to have taken all
   };
   using Deed = std::function<void()>;  // on the connections' thread
 
@@ -55,6 +56,7 @@ class Service {
   void complete_keepalive(Host& host, Waiting waiting, const Answer& answer);
   void open_watch(Host& host, ExchangePtr exchange, const std::vector<gateway::WatchRequest>& requests);
   void poll_watches(Host& host);
+  void resume_when_drained(const ExchangePtr& exchange);
   bool handle_member_change(const ExchangePtr& exchange, const gateway::HttpRequest& request);
 
   void reply(const ExchangePtr& exchange, gateway::HttpReply reply, const Host& host);

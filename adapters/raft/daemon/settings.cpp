@@ -119,7 +119,6 @@ Result<void> interpret(const Given& given, Settings& settings) {
     }
     settings.listen = *self->second.client;
   }
-  if (!self->second.client) self->second.client = settings.listen;
   if (settings.join && settings.cluster.size() == 1) {
     return Error::bad_input("--join: --cluster must name at least one other node",
                             "name the members of the running cluster, and this node");
@@ -162,7 +161,8 @@ std::variant<Settings, Ending> read_settings(int argc, const char* const* argv) 
   dump->add_option("FILE", given.dump, "a .wal or .snap file")->required();
   app.add_option("--id", given.id, "this node's number, as in --cluster");
   app.add_option("--cluster", given.cluster,
-                 "1=HOST:PORT,2=HOST:PORT,…: where each node listens for its peers; the same on every node");
+                 "1=HOST:PORT,2=HOST:PORT,…: where each node listens for its peers, and after a / for its clients; the "
+                 "same on every node");
   app.add_option("--token", settings.token, "the cluster's name: nodes of other clusters are refused")
       ->capture_default_str();
   app.add_flag("--join", settings.join,

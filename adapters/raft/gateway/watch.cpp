@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::int64_t no_watch = -1;
 constexpr std::size_t page_records = 1'000;  // as many as etcd looks at before it sends what a lagging watcher missed
+constexpr std::size_t page_bytes = 1U << 20U;
 constexpr std::string_view duplicate_id = "mvcc: duplicate watch ID provided on the WatchStream";
 constexpr std::string_view empty_range = "mvcc: watcher range is empty";
 
@@ -81,6 +82,7 @@ void WatchSession::create(const Header& header, const kv::Store& store, const Wa
   watcher.watch.no_delete = request.no_delete;
   watcher.watch.prev_kv = request.prev_kv;
   watcher.watch.records_max = page_records;
+  watcher.watch.bytes_max = page_bytes;
   watchers_.emplace(id, std::move(watcher));
   append_line(lines, header, store.revision(), id, [](Object& result) { result.yes("created", true); });
 }

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::uint8_t frame_version = 2;
 constexpr std::size_t checksum_bytes = 4;
-enum class Kind : std::uint8_t { message = 1, forward, refused, lease_question, lease_report };
+enum class Kind : std::uint8_t { message = 1, forward, refused, lease_question, lease_report, introduction };
 
 // The head is laid down at once; what follows it depends on the kind.
 class Writer {
@@ -124,6 +124,8 @@ std::string encode(const Frame& frame, std::string room) {
         .u64(static_cast<std::uint64_t>(question->id))
         .take();
   }
+  if (const auto* introduction = std::get_if<Introduction>(&frame.word))
+    return begin(Kind::introduction).rest(introduction->address).take();
   const auto& report = std::get<LeaseReport>(frame.word);
   return begin(Kind::lease_report)
       .u64(report.boot)
@@ -182,6 +184,7 @@ Result<void> decode_frame(std::string_view bytes, Frame& frame) {
       frame.word = report;
       break;
     }
+    case Kind::introduction: frame.word = Introduction{std::string(reader.rest())}; break;
     default: return Error::bad_input(fmt::format("unknown kind of frame {}", kind));
   }
   if (!reader.done())

@@ -10,13 +10,26 @@
 #include "origin.hpp"
 
 namespace faultline::raft {
+namespace {
+
+std::map<NodeId, std::string> given_addresses(const HostOptions& options) {
+  std::map<NodeId, std::string> addresses;
+  for (const auto* members : {&options.raft.initial, &options.contacts}) {
+    for (const Member& member : *members) addresses.emplace(member.id, member.address);
+  }
+  return addresses;
+}
+
+}  // namespace
 
 Host::Host(HostOptions options, Stored stored, kv::Store store, Rng rng, Instant now)
     : options_(std::move(options)),
       raft_(options_.raft, stored, std::move(rng), now),
       store_(std::move(store)),
       lessor_(std::make_unique<Lessor>(options_.session_idle)),
+      addresses_(given_addresses(options_), options_.raft.election_timeout / 2, options_.raft.heartbeat),
       unpark_at_(now) {
+  for (const auto& entry : given_addresses(options_)) out_->addresses.emplace_back(entry);
   FL_ASSERT(store_.applied() == (stored.snapshot ? stored.snapshot->index : LogIndex{0}));
   if (stored.snapshot) snapshots_.push_back(*stored.snapshot);
   exported_at_ = store_.applied();
@@ -59,6 +72,7 @@ Instant Host::next_tick() const {
 
 void Host::receive(Instant now, Frame&& frame) {
   if (frame.to != options_.raft.id) return;
+  addresses_.heard_from(frame.from, now);
   if (auto* message = std::get_if<Message>(&frame.word)) {
     raft_.step(now, std::move(*message));
   } else if (const auto* forward = std::get_if<Forward>(&frame.word)) {
@@ -67,6 +81,8 @@ void Host::receive(Instant now, Frame&& frame) {
     arrive(*refused);
   } else if (const auto* question = std::get_if<LeaseQuestion>(&frame.word)) {
     arrive(frame.from, now, *question);
+  } else if (const auto* introduction = std::get_if<Introduction>(&frame.word)) {
+    learn_address(frame.from, introduction->address);
   } else {
     arrive(std::get<LeaseReport>(frame.word));
   }
@@ -89,7 +105,8 @@ void Host::exported(const std::optional<Snapshot>& snapshot) {
   exporting_ = false;
   if (!snapshot) return;
   // One received from the leader meanwhile may be newer.
-  if (!snapshots_.empty() && snapshots_.back().index >= snapshot->index) return;
+  has_overtaken_export_ = !snapshots_.empty() && snapshots_.back().index >= snapshot->index;
+  if (has_overtaken_export_) return;
   snapshots_.push_back(*snapshot);
   raft_.snapshot_taken(*snapshot);
   out_->events.push_back({"snapshot", fmt::format("taken at {} of term {}, {} bytes", snapshot->index.value,
@@ -97,11 +114,12 @@ void Host::exported(const std::optional<Snapshot>& snapshot) {
 }
 
 void Output::clear() {
+  addresses.clear();
   frames.clear();
   chunks.clear();
   jobs.clear();
   export_to.reset();
-  retire.reset();
+  retained.clear();
   answers.clear();
   events.clear();
 }
@@ -120,8 +138,10 @@ Output& Host::flush(Instant now) {
   if (!lease_reports_.empty()) settle_lease_reports();
   if (!locks_.empty()) settle_locks();
   if (!changes_.empty()) settle_members();
-  settle_snapshots();
+  retire_snapshots();
+  begin_export();
   follow_config();
+  address_frames(now);
   Output& done = *out_;
   out_ = out_ == &outputs_[0] ? &outputs_[1] : &outputs_[0];
   out_->clear();
@@ -164,6 +184,7 @@ void Host::take(Instant now, Ready& ready) {
   }
   for (Message& message : ready.messages_after_persist) after_disk_.emplace_back(ready.number, std::move(message));
   const bool installs = ready.snapshot.has_value();
+  if (!ready.chunks.empty()) last_chunk_job_ = ready.number;
   // Nothing to write, and nothing on its way to the disk: as good as durable. But a full disk is asked again by every job.
   const bool is_durable = has_space_ && durable_ + 1 == ready.number && ready.chunks.empty() && !ready.snapshot &&
                           ready.entries.empty() && !ready.hard_state;
@@ -274,17 +295,49 @@ void Host::follow_config() {
   config_version_seen_ = raft_.config_version();
   if (raft_.config() == config_seen_) return;
   config_seen_ = raft_.config();
+  for (const Member& member : config_seen_.members()) learn_address(member.id, member.address);
   out_->events.push_back({"config", to_text(config_seen_)});
+}
+
+// --- Addresses ----------------------------------------------------------------------------------------------------------------------
+
+void Host::learn_address(NodeId node, const std::string& address) {
+  if (addresses_.learn(node, address)) out_->addresses.emplace_back(node, address);
+}
+
+// Drops the frames that have no address, and puts the introductions that are due in front of the others.
+void Host::address_frames(Instant now) {
+  std::vector<Frame>& frames = out_->frames;
+  std::erase_if(frames, [this](const Frame& frame) { return addresses_.find(frame.to) == nullptr; });
+  const NodeId self = options_.raft.id;
+  const Member* member = raft_.config().find(self);
+  // Every node is told of the initial members when it starts.
+  const bool is_initial_member = member == nullptr ? !raft_.last() : !begin_of(member->stay);
+  const std::string* own_address = addresses_.find(self);
+  if (is_initial_member || own_address == nullptr) return;
+  std::vector<Frame> introductions;
+  for (const Frame& frame : frames) {
+    if (addresses_.take_introduction(frame.to, now))
+      introductions.push_back({.from = self, .to = frame.to, .word = Introduction{*own_address}});
+  }
+  frames.insert(frames.begin(), introductions.begin(), introductions.end());
 }
 
 // --- Snapshots ----------------------------------------------------------------------------------------------------------------------
 
-void Host::settle_snapshots() {
-  while (snapshots_.size() > 1 && !raft_.needs(snapshots_.front())) {
-    snapshots_.erase(snapshots_.begin());
-    out_->retire = snapshots_.front();
-  }
+void Host::retire_snapshots() {
+  // The leader's snapshot may have overtaken the export, whose unfinished file would then be removed under its writer.
+  if (exporting_ || (snapshots_.size() <= 1 && !has_overtaken_export_)) return;
+  const auto is_retired = [this, newest = snapshots_.back().index](const Snapshot& one) {
+    return one.index < newest && !raft_.needs(one);
+  };
+  const std::size_t retired = std::erase_if(snapshots_, is_retired);
+  if (std::exchange(has_overtaken_export_, false) || retired > 0) out_->retained = snapshots_;
+}
+
+void Host::begin_export() {
   if (exporting_ || options_.snapshot_entries == 0 || !held_.empty()) return;
+  if (durable_ < last_chunk_job_) return;  // Those chunks may be of the same index, and so of the same file.
   const LogIndex applied = store_.applied();
   if (applied.value < exported_at_.value + options_.snapshot_entries) return;
   if (!snapshots_.empty() && bytes_since_ < snapshots_.back().size) return;

@@ -62,7 +62,7 @@ Error no_space_for_the_log() {
 
 SnapshotFiles::SnapshotFiles(storage::Disk& disk, const KeeperOptions& options) : place_(place_of(disk, options)) {}
 
-Result<std::optional<Snapshot>> SnapshotFiles::write(Export job) {
+Result<std::optional<SnapshotFiles::Part>> SnapshotFiles::write(Export job) {
   Snapshot snapshot = std::move(job.label);
   snapshot.size = job.view.size();
   auto writer = storage::SnapshotWriter::open(place_, info_of(snapshot));
@@ -75,14 +75,18 @@ Result<std::optional<Snapshot>> SnapshotFiles::write(Export job) {
     if (wanted < end) {  // else an earlier attempt wrote it: equal states have equal bytes
       auto added = writer.value().add(std::string_view(piece).substr(wanted - at));
       if (!added) return added.error();
-      if (added.value() == Space::exhausted) return std::optional<Snapshot>();
+      if (added.value() == Space::exhausted) return std::optional<Part>();
     }
     at = end;
   }
-  auto finished = writer.value().finish();
-  if (!finished) return finished.error();
-  snapshot.checksum = finished.value();
-  return std::optional<Snapshot>(std::move(snapshot));
+  return std::optional<Part>({std::move(snapshot), std::move(writer).value()});
+}
+
+Result<Snapshot> SnapshotFiles::finish(Part part) {
+  const auto checksum = part.writer.finish();
+  if (!checksum) return checksum.error();
+  part.label.checksum = checksum.value();
+  return std::move(part.label);
 }
 
 Result<bool> SnapshotFiles::fill(SnapshotChunk& chunk) {
@@ -116,7 +120,7 @@ Result<Keeper::Opened> Keeper::open(storage::Disk& disk, KeeperOptions options) 
   restored.torn = std::move(recovered.torn);
   restored.stored.hard_state = recovered.hard_state;
   restored.stored.entries = std::move(recovered.entries);
-  if (auto kept = storage::retain(keeper->place(), recovered.mark, true); !kept) return kept.error();
+  if (auto kept = storage::retain(keeper->place(), recovered.mark, {.removes_newer = true}); !kept) return kept.error();
   keeper->marked_ = recovered.mark.index;
   if (recovered.mark.index) {
     auto loaded = load(keeper->place(), recovered.mark);
@@ -202,9 +206,11 @@ Result<void> Keeper::mark(const Snapshot& snapshot) {
   return {};
 }
 
-Result<void> Keeper::retire(const Snapshot& oldest) {
-  if (auto kept = storage::retain(place(), mark_of(oldest)); !kept) return kept;
-  return wal_->compact(oldest.index);
+Result<void> Keeper::retain(std::span<const Snapshot> needed) {
+  storage::Retention retention;
+  for (const Snapshot& snapshot : needed) retention.older.push_back(mark_of(snapshot));
+  if (auto kept = storage::retain(place(), mark_of(needed.back()), retention); !kept) return kept;
+  return wal_->compact(needed.back().index);
 }
 
 }  // namespace faultline::raft

@@ -25,7 +25,8 @@ RequestId Host::submit(Instant now, Request request) {
   Pending& pending = pending_[id];
   pending.request = std::move(request);
   if (!std::holds_alternative<Lock>(pending.request)) {
-    pending.deadline = now + options_.request_timeout;
+    const auto* read = std::get_if<Read>(&pending.request);
+    pending.deadline = now + (read != nullptr && read->timeout ? *read->timeout : options_.request_timeout);
     deadlines_.emplace(pending.deadline, id);
   }
   begin(now, id, pending);
@@ -292,7 +293,7 @@ void Host::settle_lease_reports() {
   }
 }
 
-// --- Locks, members, time --------------------------------------------------------------------------------------------------
+// --- Locks and time --------------------------------------------------------------------------------------------------------
 
 void Host::settle_locks() {
   if (locks_seen_ == store_.revision()) return;
@@ -302,64 +303,6 @@ void Host::settle_locks() {
     const kv::LockState state = kv::lock_state(store_, ticket);
     if (state == kv::LockState::held) answer(id, LockAnswer{ticket.key, ticket.create_revision});
     if (state == kv::LockState::gone) answer(id, LockAnswer{});
-  }
-}
-
-bool Host::is_changed(const ChangeMembers& change) const {
-  const Config& config = raft_.config();
-  if (config.joint() || !raft_.config_committed()) return false;
-  const Member* member = config.find(change.member.id);
-  if (change.kind == ChangeMembers::Kind::remove) return member == nullptr;
-  if (change.kind == ChangeMembers::Kind::promote) return config.is_voter(change.member.id);
-  return member != nullptr;
-}
-
-void Host::begin_change(RequestId id, const ChangeMembers& change) {
-  if (!raft_.is_leader()) return fail(id, errors::not_leader());
-  if (is_changed(change)) return answer(id, Done{});
-  const Config config = raft_.config();
-  Membership target{config.voters, config.learners};
-  const auto take_out = [&](std::vector<Member>& members) {
-    std::erase_if(members, [&](const Member& member) { return member.id == change.member.id; });
-  };
-  if (change.kind == ChangeMembers::Kind::promote && config.find(change.member.id) == nullptr) {
-    return fail(id, {5, "etcdserver: member not found"});
-  }
-  const Member member = change.kind == ChangeMembers::Kind::promote ? *config.find(change.member.id) : change.member;
-  take_out(target.voters);
-  take_out(target.learners);
-  if (change.kind == ChangeMembers::Kind::promote) target.voters.push_back(member);
-  if (change.kind == ChangeMembers::Kind::add_learner) target.learners.push_back(member);
-  const Outcome outcome = raft_.change(target);
-  // A leader may change members once it has committed in its own term, and one change at a time: both come soon.
-  const bool wait = outcome == Outcome::change_in_flight || outcome == Outcome::no_own_commit;
-  if (outcome == Outcome::accepted || wait) {
-    if (outcome == Outcome::accepted) pending_.at(id).handed = true;
-    changes_.insert(id);
-    return;
-  }
-  if (outcome == Outcome::not_caught_up) {
-    return fail(id, {9, "etcdserver: can only promote a learner member which is in sync with leader"});
-  }
-  fail(id, {9, "raftd: the membership change was refused: " + std::string(to_text(outcome))});
-}
-
-void Host::settle_members() {
-  for (const RequestId id : std::set<RequestId>(changes_)) {
-    const Pending& pending = pending_.at(id);
-    if (const auto* transfer = std::get_if<Transfer>(&pending.request)) {
-      if (raft_.leader() == transfer->target) answer(id, Done{});
-    } else if (is_changed(std::get<ChangeMembers>(pending.request))) {
-      answer(id, Done{});
-    } else if (!pending.handed) {
-      // It waited for another change to end.
-      changes_.erase(id);
-      if (!raft_.config().joint() || !raft_.is_leader()) {
-        begin_change(id, std::get<ChangeMembers>(pending.request));
-      } else {
-        changes_.insert(id);
-      }
-    }
   }
 }
 

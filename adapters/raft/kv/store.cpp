@@ -104,14 +104,15 @@ WatchPage Store::watch(const Watch& watch) const {
     return page;
   }
   page.next = std::max(state_->revision + 1, watch.start_revision);
-  std::size_t looked_at = 0;
+  std::size_t looked_at = 0, bytes = 0;
   Revision current = watch.start_revision;
   state_->history.each_from({watch.start_revision, 0}, [&](const Record& record) {
-    if (looked_at >= watch.records_max && record.main != current) {
+    if ((looked_at >= watch.records_max || bytes >= watch.bytes_max) && record.main != current) {
       page.next = record.main;
       return false;
     }
     ++looked_at;
+    bytes += record.value.size();
     current = record.main;
     if (auto event = event_of(*state_, watch, record)) {
       if (page.batches.empty() || page.batches.back().revision != current)

@@ -1,7 +1,5 @@
 #include "cluster.hpp"
 
-#include <fmt/format.h>
-
 namespace faultline::raft::sim {
 
 using faultline::sim::MemberStep;
@@ -11,10 +9,6 @@ namespace {
 
 constexpr std::uint64_t cluster_id = 1;
 
-Member member_of(NodeIndex node) {
-  return {.id = {std::uint64_t{node} + 1}, .stay = {1}, .address = fmt::format("n{}", node + 1)};
-}
-
 ChangeMembers::Kind kind_of(MemberStep step) {
   switch (step) {
     case MemberStep::remove: return ChangeMembers::Kind::remove;
@@ -22,6 +16,11 @@ ChangeMembers::Kind kind_of(MemberStep step) {
     case MemberStep::promote: return ChangeMembers::Kind::promote;
   }
   FL_ASSERT(false && "no such step");
+}
+
+bool is_changed_after(MemberStep step, const Answer& answer) {
+  const auto* refusal = std::get_if<kv::Failure>(&answer.result);
+  return refusal == nullptr || says_already_changed(kind_of(step), refusal->message);
 }
 
 }  // namespace
@@ -69,7 +68,7 @@ Result<bool> Cluster::change_members(MemberStep step, NodeIndex contact, NodeInd
   if (same) {
     const std::optional<Answer>& answer = daemon->answer(attempt_->id);
     if (!answer) return false;
-    const bool done = std::holds_alternative<Done>(answer->result);
+    const bool done = is_changed_after(step, *answer);
     attempt_.reset();
     if (done) return true;
   } else if (!daemon->leads()) {
@@ -77,7 +76,7 @@ Result<bool> Cluster::change_members(MemberStep step, NodeIndex contact, NodeInd
   }
   const RequestId id = daemon->change_members({.kind = kind_of(step), .member = member_of(member)});
   const std::optional<Answer>& answer = daemon->answer(id);
-  if (answer && std::holds_alternative<Done>(answer->result)) return true;
+  if (answer && is_changed_after(step, *answer)) return true;
   attempt_ = Attempt{.step = step, .contact = contact, .member = member, .id = id};
   return false;
 }

@@ -32,12 +32,18 @@ std::string_view kind_of(const Frame& frame) {
     std::string_view operator()(const Refused&) const { return "Refused"; }
     std::string_view operator()(const LeaseQuestion&) const { return "LeaseQuestion"; }
     std::string_view operator()(const LeaseReport&) const { return "LeaseReport"; }
+    std::string_view operator()(const Introduction&) const { return "Introduction"; }
   };
   return std::visit(Name{}, frame.word);
 }
 
 }  // namespace
 
+Member member_of(NodeIndex node) {
+  return {.id = {std::uint64_t{node} + 1}, .stay = {1}, .address = fmt::format("n{}", node + 1)};
+}
+
+// Seeds draw from this list, so a further name would change their schedules.
 std::span<const std::string_view> frame_names() {
   static constexpr std::array<std::string_view, 19> names{"AppendEntries",
                                                           "AppendEntriesReply",
@@ -77,7 +83,12 @@ Result<std::unique_ptr<RaftDaemon>> RaftDaemon::boot(faultline::sim::Surrounding
   HostOptions options = setting.host;
   options.raft.id = daemon->id_;
   options.raft.boot = rng.next();
-  if (!surroundings.joins()) options.raft.initial = setting.founders;
+  if (surroundings.joins()) {
+    options.contacts = setting.founders;
+    options.contacts.push_back(member_of(surroundings.node()));
+  } else {
+    options.raft.initial = setting.founders;
+  }
   KeeperOptions keeper_options = setting.keeper;
   keeper_options.identity.node = daemon->id_;
   auto opened = Keeper::open(daemon->disk_, keeper_options);
@@ -167,7 +178,7 @@ void RaftDaemon::deliver(Output& output) {
     send(frame);
   }
   for (DiskJob& job : output.jobs) disk_tasks_.emplace_back(std::move(job));
-  if (output.retire) disk_tasks_.emplace_back(Retire{std::move(*output.retire)});
+  if (!output.retained.empty()) disk_tasks_.emplace_back(Retain{std::move(output.retained)});
   for (Frame& chunk : output.chunks) queue_chunk(std::move(chunk));
   if (output.export_to) file_tasks_.push_back({.write = std::move(output.export_to), .chunk = {}});
   for (const HostEvent& event : output.events) note(event);

@@ -2,7 +2,8 @@
 //
 // The same parts as raftd: Keeper on the node's disk, SnapshotFiles, Host, the gateway's codec. What raftd does with threads happens here as
 // background work: one batch of disk jobs at a time, all that came meanwhile share the next one and its sync; one snapshot file at a time.
-// When in its latency a batch reaches the disk is drawn: at its begin, its answer still to come, or at its end.
+// When in its latency a batch reaches the disk is drawn: at its begin, its answer still to come, or at its end. A snapshot is written
+// at the begin of its latency, and gets its name at the end.
 //
 // A disk call that fails ends the daemon, and so does the discovery that its disk was wiped. Every event is one turn: time, the input, flush,
 // and what the Output asks for; then the invariants look at it.
@@ -39,6 +40,8 @@ struct Setting {
   Chronicle* chronicle = nullptr;    // null: the run is not traced
 };
 
+Member member_of(faultline::sim::NodeIndex node);
+
 class RaftDaemon final : public faultline::sim::Daemon {
  public:
   // `rotten`: the disk was damaged before this boot. The error is why it refuses to start.
@@ -71,13 +74,14 @@ class RaftDaemon final : public faultline::sim::Daemon {
   struct Mark {
     Snapshot snapshot;
   };
-  struct Retire {
-    Snapshot oldest;
+  struct Retain {
+    std::vector<Snapshot> needed;
   };
-  using DiskTask = std::variant<DiskJob, Mark, Retire>;
+  using DiskTask = std::variant<DiskJob, Mark, Retain>;
   struct FileTask {
     std::optional<Export> write;
     std::optional<Frame> chunk;
+    std::optional<SnapshotFiles::Part> part = {};  // of `write`, once it has begun; nothing if there was no space
   };
   // A request whose answer is the host's to give.
   struct Waiting {
@@ -124,7 +128,9 @@ class RaftDaemon final : public faultline::sim::Daemon {
   Result<void> run_jobs(std::vector<DiskJob>& jobs, DiskNews& news);
   void queue_chunk(Frame chunk);
   void start_files();
-  Result<void> run_file(FileTask task);
+  Result<void> begin_file(FileTask& task);
+  Result<void> finish_file(FileTask task);
+  void fail_disk(const Error& error);
 
   // daemon_requests.cpp
   void ask(faultline::sim::Connection from, Instant now, gateway::Request request);

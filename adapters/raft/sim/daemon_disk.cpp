@@ -3,6 +3,11 @@
 
 namespace faultline::raft::sim {
 
+void RaftDaemon::fail_disk(const Error& error) {
+  setting_.probes->hit(Probe::disk_failed);
+  give_up("disk failed: " + error.message);
+}
+
 // One batch at a time; what comes meanwhile forms the next.
 void RaftDaemon::start_disk() {
   if (disk_busy_ || disk_tasks_.empty() || ended_) return;
@@ -13,10 +18,7 @@ void RaftDaemon::start_disk() {
   surroundings_.after(early ? latency / 8 : latency, [this, early, latency] {
     if (ended_) return;
     auto done = run_disk(std::exchange(disk_tasks_, {}));
-    if (!done) {
-      setting_.probes->hit(Probe::disk_failed);
-      return give_up("disk failed: " + done.error().message);
-    }
+    if (!done) return fail_disk(done.error());
     if (!early) return finish_disk(std::move(done).value());
     auto news = std::make_unique<DiskNews>(std::move(done).value());
     surroundings_.after(latency - latency / 8, [this, held = std::move(news)] { finish_disk(std::move(*held)); });
@@ -39,6 +41,8 @@ void RaftDaemon::finish_disk(DiskNews news) {
       host.exported(snapshot);
     }
   });
+  if (!news.marked.empty() && !ended_ && setting_.invariants != nullptr)
+    setting_.invariants->took_snapshot(id_, host_->snapshots_kept());
 }
 
 Result<RaftDaemon::DiskNews> RaftDaemon::run_disk(std::vector<DiskTask> tasks) {
@@ -53,7 +57,7 @@ Result<RaftDaemon::DiskNews> RaftDaemon::run_disk(std::vector<DiskTask> tasks) {
     if (auto* mark = std::get_if<Mark>(&task)) {
       if (auto marked = keeper_->mark(mark->snapshot); !marked) return marked.error();
       news.marked.push_back(std::move(mark->snapshot));
-    } else if (auto retired = keeper_->retire(std::get<Retire>(task).oldest); !retired) {
+    } else if (auto retired = keeper_->retain(std::get<Retain>(task).needed); !retired) {
       return retired.error();
     }
   }
@@ -88,30 +92,37 @@ void RaftDaemon::start_files() {
   if (files_busy_ || file_tasks_.empty() || ended_) return;
   files_busy_ = true;
   ++file_work_;
-  surroundings_.after(surroundings_.disk().latency(), [this] {
+  const Duration latency = surroundings_.disk().latency();
+  if (auto begun = begin_file(file_tasks_.front()); !begun) return fail_disk(begun.error());
+  surroundings_.after(latency, [this] {
     if (ended_) return;
     FileTask task = std::move(file_tasks_.front());
     file_tasks_.pop_front();
-    if (auto ran = run_file(std::move(task)); !ran) {
-      setting_.probes->hit(Probe::disk_failed);
-      return give_up("disk failed: " + ran.error().message);
-    }
+    if (auto finished = finish_file(std::move(task)); !finished) return fail_disk(finished.error());
     files_busy_ = false;
     start_files();
     start_disk();
   });
 }
 
-Result<void> RaftDaemon::run_file(FileTask task) {
-  if (task.write) {
-    auto written = files_->write(std::move(*task.write));
+Result<void> RaftDaemon::begin_file(FileTask& task) {
+  if (!task.write) return {};
+  auto part = files_->write(std::move(*task.write));
+  if (!part) return part.error();
+  task.part = std::move(part).value();
+  return {};
+}
+
+Result<void> RaftDaemon::finish_file(FileTask task) {
+  if (task.part) {
+    auto written = SnapshotFiles::finish(std::move(*task.part));
     if (!written) return written.error();
-    if (written.value()) {
-      disk_tasks_.emplace_back(Mark{std::move(*written.value())});
-    } else {
-      surroundings_.note("no space is left for a snapshot: the log keeps growing");
-      turn([](Host& host, Instant) { host.exported(std::nullopt); });
-    }
+    disk_tasks_.emplace_back(Mark{std::move(written).value()});
+    return {};
+  }
+  if (task.write) {
+    surroundings_.note("no space is left for a snapshot: the log keeps growing");
+    turn([](Host& host, Instant) { host.exported(std::nullopt); });
     return {};
   }
   auto& chunk = std::get<SnapshotChunk>(std::get<Message>(task.chunk->word).body);

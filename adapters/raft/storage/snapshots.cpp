@@ -253,14 +253,14 @@ Result<std::string> SnapshotReader::read(std::uint64_t offset, std::uint64_t len
   return bytes;
 }
 
-Result<void> retain(SnapshotPlace place, Mark mark, bool also_above) {
+Result<void> retain(SnapshotPlace place, Mark mark, const Retention& retention) {
   auto names = place.disk.list(place.folder);
   if (!names) return names.error();
   for (const std::string& name : names.value()) {
     const auto parsed = parse_snapshot_name(name);
-    if (!parsed) continue;
+    if (!parsed || (!parsed->part && std::ranges::count(retention.older, parsed->label) > 0)) continue;
     const bool below = parsed->label.index < mark.index || (parsed->part && parsed->label.index == mark.index);
-    const bool unmarked = also_above && !parsed->part && parsed->label != mark;
+    const bool unmarked = retention.removes_newer && !parsed->part && parsed->label != mark;
     if (!below && !unmarked) continue;
     if (auto removed = place.disk.remove(place.folder + "/" + name); !removed) return removed;
   }

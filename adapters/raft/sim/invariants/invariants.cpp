@@ -42,6 +42,11 @@ void Invariants::found(const char* detector, std::string sentence) {
   if (findings_.size() < findings_max) findings_.push_back({detector, std::move(sentence)});
 }
 
+void Invariants::took_snapshot(NodeId id, std::size_t kept) {
+  if (kept > nodes_.size())
+    found("SN", fmt::format("{} keeps {} snapshots, in a group of {} nodes", name(id), kept, nodes_.size()));
+}
+
 Invariants::Node& Invariants::node(NodeId id) {
   if (nodes_.size() < id.value) nodes_.resize(id.value);
   return nodes_[id.value - 1];

@@ -54,6 +54,7 @@ RaftMessage raftd_meaning(const raft::Body& body) {
 WireMessage raftd_message(const raft::Word& word) {
   if (std::holds_alternative<raft::Forward>(word)) return library_message("forward", {});
   if (std::holds_alternative<raft::Refused>(word)) return library_message("forward-refused", {});
+  if (std::holds_alternative<raft::Introduction>(word)) return library_message("introduction", {});
   const auto* message = std::get_if<raft::Message>(&word);
   if (message == nullptr) return library_message("lease", {});
   RaftMessage meaning = raftd_meaning(message->body);

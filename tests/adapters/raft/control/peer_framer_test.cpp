@@ -85,7 +85,8 @@ std::map<std::string, Word> every_frame() {
           {"Forward", Forward{}},
           {"Refused", Refused{}},
           {"LeaseQuestion", LeaseQuestion{}},
-          {"LeaseReport", LeaseReport{}}};
+          {"LeaseReport", LeaseReport{}},
+          {"Introduction", Introduction{}}};
 }
 
 TEST(PeerFramer, EveryFrameHasItsName) {

@@ -192,6 +192,30 @@ class Options(unittest.TestCase):
         self.assertNotIn('errors', json.loads(self.node.ask(1, '/v3/maintenance/status', {})[1]))
 
 
+class Serving(unittest.TestCase):
+    def test_a_watch_over_more_history_than_a_connection_may_buffer_delivers_all_of_it(self):
+        with nodes.Nodes(RAFTD, 1, (*QUICK, '--fsync', 'off')) as node:
+            node.start_all()
+            node.await_leader()
+            written = [node.put(1, 'k', 'x' * 1_000_000) for _ in range(14)]
+            connection = node.client(1).connection
+            self.addCleanup(connection.close)
+            connection.request('POST', '/v3/watch', json.dumps({'create_request': {'key': nodes.text64('k'), 'start_revision': '1'}}))
+            stream, seen = connection.getresponse(), []
+            while len(seen) < len(written):
+                seen += [int(event['kv']['mod_revision']) for event in json.loads(stream.readline())['result'].get('events', [])]
+            self.assertEqual(seen, written)
+
+    def test_all_nodes_have_one_member_list_if_each_is_told_only_its_own_address_for_clients(self):
+        with nodes.Nodes(RAFTD, 3, QUICK) as cluster:
+            cluster.address = lambda node: f'{cluster.host}:{cluster.ports[node][0]}'
+            for node in cluster.founders:
+                cluster.start(node, extra=('--listen', f'{cluster.host}:{cluster.ports[node][1]}'))
+            cluster.await_leader()
+            lists = [json.loads(cluster.ask(node, '/v3/cluster/member/list', {})[1])['members'] for node in cluster.founders]
+            self.assertEqual(lists, [lists[0]] * 3)
+
+
 class Cluster(unittest.TestCase):
     def setUp(self):
         self.cluster = nodes.Nodes(RAFTD, 3, (*STEADY, '--snapshot-entries', '20'))
@@ -245,6 +269,18 @@ class Cluster(unittest.TestCase):
         # Without its disk it is as little a new member as a founder is, for all that it was started with --join.
         self.cluster.start(third)
         self.lose_the_disk(wiped, extra=('--join',))
+
+    def test_a_refused_member_change_has_the_status_and_code_of_etcd(self):
+        status, text = self.cluster.ask(self.leader, '/v3/cluster/member/remove', {'ID': '99'})
+        self.assertEqual((status, json.loads(text)['code']), (404, 5))
+        status, text = self.cluster.ask(self.leader, '/v3/cluster/member/add', {'ID': '1', 'peerURLs': ['http://127.0.0.1:9']})
+        self.assertEqual((status, json.loads(text)['code']), (412, 9))
+
+    def test_a_node_that_cannot_serve_a_read_is_not_healthy_although_it_knows_a_leader(self):
+        follower = next(node for node in self.cluster.founders if node != self.leader)
+        self.assertEqual(self.cluster.ask(follower, '/health'), (200, '{"health":"true"}'))
+        self.cluster.kill(*(node for node in self.cluster.founders if node != follower))
+        self.assertEqual(self.cluster.ask(follower, '/health'), (503, '{"health":"false"}'))
 
     def test_a_damaged_snapshot_is_seen_by_dump_and_refused_at_start(self):
         node = next(n for n in self.cluster.founders if n != self.leader)

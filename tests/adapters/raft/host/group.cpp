@@ -38,7 +38,12 @@ void Group::start(NodeId id, bool joins) {
   HostOptions options;
   options.raft.id = id;
   options.raft.boot = ++node.boots;
-  if (!joins) options.raft.initial = founders(options_.nodes);
+  if (joins) {
+    options.contacts = founders(options_.nodes);
+    options.contacts.push_back({id, {}, "node-" + std::to_string(id.value)});
+  } else {
+    options.raft.initial = founders(options_.nodes);
+  }
   options.raft.lease_reads = options_.reads == ReadMode::lease;
   if (options.raft.lease_reads) options.raft.max_clock_drift = 0.01;
   options.raft.compaction_tail = 10;
@@ -95,6 +100,26 @@ void Group::persist(Node& node, const DiskJob& job) {
   if (job.hard_state) node.disk.hard_state = *job.hard_state;
 }
 
+void Group::write_export(Node& node, Export job) {
+  Snapshot snapshot = job.label;
+  kv::Exporter exporter(std::move(job.view));
+  std::string bytes;
+  for (std::string piece = exporter.next(1000); !piece.empty(); piece = exporter.next(1000)) bytes += piece;
+  snapshot.size = bytes.size();
+  snapshot.checksum = crc32c(bytes);
+  node.snapshots[label_of(snapshot)] = std::move(bytes);
+  if (!node.disk.snapshot || node.disk.snapshot->index < snapshot.index) node.disk.snapshot = snapshot;
+  std::erase_if(node.disk.entries, [&](const Entry& entry) { return entry.index <= snapshot.index; });
+  node.host->exported(snapshot);
+}
+
+void Group::finish_export(NodeId id) {
+  Node& node = nodes_.at(id.value);
+  node.holds_export = false;
+  write_export(node, std::exchange(node.held_export, std::nullopt).value());
+  turn(id);
+}
+
 // In the order of arrival.
 void Group::fly(Flight flight) {
   const auto later = std::find_if(flights_.rbegin(), flights_.rend(),
@@ -129,17 +154,11 @@ void Group::turn(NodeId id) {
       if (job.snapshot) installed = store_from(node.snapshots.at(label_of(*job.snapshot)));
       node.host->persisted(now_, job.number, std::move(installed));
     }
-    if (output.export_to) {
-      Snapshot snapshot = output.export_to->label;
-      kv::Exporter exporter(std::move(output.export_to->view));
-      std::string bytes;
-      for (std::string piece = exporter.next(1000); !piece.empty(); piece = exporter.next(1000)) bytes += piece;
-      snapshot.size = bytes.size();
-      snapshot.checksum = crc32c(bytes);
-      node.snapshots[label_of(snapshot)] = std::move(bytes);
-      node.disk.snapshot = snapshot;
-      std::erase_if(node.disk.entries, [&](const Entry& entry) { return entry.index <= snapshot.index; });
-      node.host->exported(snapshot);
+    if (!output.retained.empty()) node.retained = output.retained;
+    if (output.export_to && node.holds_export) {
+      node.held_export = std::move(output.export_to);
+    } else if (output.export_to) {
+      write_export(node, std::move(*output.export_to));
       again = true;
     }
     for (HostEvent& event : output.events) node.told[event.kind] = std::move(event.text);

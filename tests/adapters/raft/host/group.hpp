@@ -58,6 +58,12 @@ class Group {
   // Everything but what is durable is lost.
   void restart(NodeId node);
   void add(NodeId node);  // an empty node that waits to be added
+  // Its next export is not written until finish_export().
+  void hold_export(NodeId node) { nodes_.at(node.value).holds_export = true; }
+  [[nodiscard]] bool has_held_export(NodeId node) const { return nodes_.at(node.value).held_export.has_value(); }
+  void finish_export(NodeId node);
+  // The snapshots that it last told its disk to keep.
+  [[nodiscard]] const std::vector<Snapshot>& retained(NodeId node) const { return nodes_.at(node.value).retained; }
   void lose_frames(std::uint64_t kind_index) { lost_kind_ = kind_index; }
   // Each frame of this kind comes once more, that much later.
   void repeat_frames(std::uint64_t kind_index, Duration later) {
@@ -73,6 +79,9 @@ class Group {
     std::map<RequestId, Answer> answers;
     std::map<std::string, std::string> told;
     std::string part;
+    bool holds_export = false;
+    std::optional<Export> held_export;
+    std::vector<Snapshot> retained;
     std::uint64_t boots = 0;
     std::uint64_t jobs = 0;
   };
@@ -86,6 +95,7 @@ class Group {
   void turn(NodeId id);
   void fly(Flight flight);
   void persist(Node& node, const DiskJob& job);
+  static void write_export(Node& node, Export job);
 
   Options options_;
   Instant now_{};

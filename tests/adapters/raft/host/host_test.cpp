@@ -342,6 +342,110 @@ TEST(Host, AConfigurationThatComesWithASnapshotIsTold) {
   EXPECT_EQ(group.told(late, "config"), to_text(group.host(leader).raft().config()));
 }
 
+using Change = ChangeMembers::Kind;
+
+// The refusal; empty if the change was made.
+std::string change(Group& group, NodeId leader, Change kind, NodeId member, std::string address = {}) {
+  if (address.empty()) address = "node-" + std::to_string(member.value);
+  const Answer answer = group.ask(leader, ChangeMembers{kind, {member, {}, address}});
+  return failure_of(answer) == nullptr ? "" : failure_of(answer)->message;
+}
+
+void write_many(Group& group, NodeId leader, int count) {
+  for (int i = 0; i < count; ++i) ASSERT_EQ(failure_of(group.ask(leader, put("k", std::to_string(i)))), nullptr);
+}
+
+// Node 4 joins with a vote while `absent` is cut off, and takes the leadership.
+void lead_as_stranger(Group& group, NodeId leader, NodeId absent) {
+  group.cut(absent);
+  group.add({4});
+  ASSERT_EQ(change(group, leader, Change::add_learner, {4}), "");
+  ASSERT_TRUE(group.until([&] { return change(group, leader, Change::promote, {4}).empty(); }));
+  ASSERT_EQ(failure_of(group.ask(leader, Transfer{{4}})), nullptr);
+  ASSERT_EQ(group.host(absent).raft().config().find({4}), nullptr);
+}
+
+TEST(Host, ANodeCatchesUpWithALeaderThatJoinedInItsAbsence) {
+  Group group({});
+  const NodeId first = group.await_leader(), absent = other_than(first);
+  ASSERT_NO_FATAL_FAILURE(lead_as_stranger(group, first, absent));
+  ASSERT_EQ(failure_of(group.ask({4}, put("k", "missed"))), nullptr);
+  group.restart(absent);
+  group.heal();
+  EXPECT_TRUE(group.until([&] { return value_at(group.host(absent), "k") == "missed"; }));
+  EXPECT_EQ(group.leader(), NodeId{4});
+}
+
+TEST(Host, ANodeVotesForACandidateThatJoinedInItsAbsence) {
+  Group group({});
+  const NodeId first = group.await_leader(), absent = other_than(first), third = other_than(absent);
+  ASSERT_NO_FATAL_FAILURE(lead_as_stranger(group, first, absent));
+  // Only node 4 has this entry, and it needs the votes of both others.
+  group.cut(first);
+  group.cut(third);
+  group.submit({4}, put("k", "only here"));
+  ASSERT_TRUE(group.until([&] { return !group.host({4}).raft().is_leader(); }));
+  group.heal();
+  group.cut(first);
+  EXPECT_TRUE(group.until([&] { return value_at(group.host(absent), "k") == "only here"; }));
+}
+
+TEST(Host, AChangeThatContradictsTheMembersIsRefusedAsByEtcd) {
+  Group group({});
+  const NodeId leader = group.await_leader(), follower = other_than(leader);
+  EXPECT_EQ(change(group, leader, Change::remove, {99}), "etcdserver: member not found");
+  EXPECT_EQ(change(group, leader, Change::promote, {99}), "etcdserver: member not found");
+  EXPECT_EQ(change(group, leader, Change::promote, follower), "etcdserver: can only promote a learner member");
+  EXPECT_EQ(change(group, leader, Change::add_learner, follower, "elsewhere"), "etcdserver: member ID already exist");
+  EXPECT_EQ(change(group, leader, Change::add_learner, {4}, "node-2/other-clients"),
+            "etcdserver: Peer URLs already exists");
+  EXPECT_EQ(to_text(group.host(leader).raft().config()), "voters 1 2 3");
+}
+
+TEST(Host, ALiveVoterThatTheMajorityNeedsIsNotRemovedButADeadOneIs) {
+  Group group({});
+  const NodeId leader = group.await_leader(), live = other_than(leader), dead = other_than(live);
+  group.cut(dead);
+  group.pass(4s);
+  EXPECT_EQ(change(group, leader, Change::remove, live), "etcdserver: unhealthy cluster");
+  EXPECT_EQ(change(group, leader, Change::remove, leader), "etcdserver: unhealthy cluster");
+  EXPECT_EQ(change(group, leader, Change::remove, dead), "");
+  EXPECT_EQ(failure_of(group.ask(leader, put("k", "v"))), nullptr);
+}
+
+TEST(Host, ADeadFollowerKeepsOnlyTheSnapshotThatItIsBeingSent) {
+  Group group({.snapshot_entries = 20});
+  const NodeId leader = group.await_leader(), dead = other_than(leader);
+  write_many(group, leader, 1);
+  group.cut(dead);
+  for (int round = 0; round < 20; ++round) {
+    write_many(group, leader, 40);
+    const kv::Compaction compaction{group.host(leader).store().revision()};
+    ASSERT_EQ(failure_of(group.ask(leader, Write{{.client = {}, .request = compaction}})), nullptr);
+  }
+  EXPECT_EQ(group.retained(leader).size(), 2U);
+  group.heal();
+  EXPECT_TRUE(group.until([&] { return group.retained(leader).size() == 1; }));
+}
+
+TEST(Host, NoFileIsRemovedWhileAnOvertakenExportIsWritten) {
+  Group group({.snapshot_entries = 20});
+  const NodeId leader = group.await_leader(), slow = other_than(leader);
+  write_many(group, leader, 25);
+  group.hold_export(slow);
+  while (!group.has_held_export(slow)) write_many(group, leader, 1);
+  group.cut(slow);
+  write_many(group, leader, 600);
+  group.heal();
+  ASSERT_TRUE(group.until([&] { return value_at(group.host(slow), "k") == "599"; }));
+  ASSERT_GE(group.host(slow).raft().status().counters.snapshots_installed, 1U);
+  EXPECT_TRUE(group.retained(slow).empty());
+  const Snapshot installed = group.host(slow).raft().status().snapshot;
+  group.finish_export(slow);
+  ASSERT_EQ(group.retained(slow).size(), 1U);
+  EXPECT_GE(group.retained(slow).front().index, installed.index);
+}
+
 TEST(Host, AForwardedWriteWhoseFrameIsLostHasAnUnknownFate) {
   Group group({});
   const NodeId follower = other_than(group.await_leader());
@@ -452,6 +556,7 @@ TEST(Frame, EveryCutEveryExtraByteAndEveryFlippedBitIsRefused) {
       {{1}, {2}, Refused{3, 4, Outcome::too_large}},
       {{1}, {2}, LeaseQuestion{3, 4, kv::LeaseId{5}}},
       {{1}, {2}, LeaseReport{3, 4, true, 5, {6}}},
+      {{1}, {2}, Introduction{"10.0.0.1:2380"}},
       {{1}, {2}, Message{.from = {1}, .to = {2}, .term = {3}, .stay = {1}, .body = VoteReply{true, true}}}};
   for (const Frame& frame : frames) {
     const std::string bytes = encode(frame);

@@ -64,6 +64,10 @@ kv::Store applied(const std::vector<Entry>& entries) {
 
 Snapshot label(std::uint64_t index) { return {.index = {index}, .term = {1}, .config = config}; }
 
+Snapshot exported(SnapshotFiles& files, std::uint64_t index, kv::Store& store) {
+  return SnapshotFiles::finish(files.write({label(index), store.view()}).value().value()).value();
+}
+
 TEST_F(KeeperTest, WhatTheJobsStoredIsThereAgain) {
   const auto entries = puts(1, 30);
   const HardState state{{1}, {2}, {20}};
@@ -107,12 +111,10 @@ TEST_F(KeeperTest, AnExportedSnapshotReplacesTheLogBelowIt) {
     }
     segments = opened.keeper->wal().segments();
     SnapshotFiles files(*disk_, options_);
-    auto written = files.write({label(50), store.view()});
-    ASSERT_TRUE(written) << written.error().to_string();
-    ASSERT_TRUE(written.value());
-    ASSERT_TRUE(opened.keeper->mark(*written.value()));
-    ASSERT_TRUE(opened.keeper->retire(*written.value()));
-    SnapshotChunk chunk{.snapshot = *written.value(), .offset = 3, .length = 10};
+    const Snapshot written = exported(files, 50, store);
+    ASSERT_TRUE(opened.keeper->mark(written));
+    ASSERT_TRUE(opened.keeper->retain(std::vector{written}));
+    SnapshotChunk chunk{.snapshot = written, .offset = 3, .length = 10};
     auto filled = files.fill(chunk);
     ASSERT_TRUE(filled);
     EXPECT_TRUE(filled.value());
@@ -129,6 +131,24 @@ TEST_F(KeeperTest, AnExportedSnapshotReplacesTheLogBelowIt) {
   EXPECT_EQ(again.restored.stored.entries.back(), put(110, std::string(200, 'v')));
   EXPECT_LE(again.restored.stored.entries.front().index, LogIndex{50});
   EXPECT_LT(again.keeper->wal().segments(), segments);
+}
+
+TEST_F(KeeperTest, OfTheOlderSnapshotsOnlyThoseThatAreStillSentStay) {
+  auto opened = open();
+  ASSERT_TRUE(opened.keeper->run(std::vector{job(1, puts(1, 40), HardState{{1}, {}, {40}})}));
+  SnapshotFiles files(*disk_, options_);
+  std::vector<Snapshot> taken;
+  for (const std::uint64_t index : {10, 20, 30, 40}) {
+    kv::Store store = applied(puts(1, index));
+    ASSERT_TRUE(opened.keeper->mark(taken.emplace_back(exported(files, index, store))));
+  }
+  ASSERT_TRUE(opened.keeper->retain(std::vector{taken[1], taken[3]}));
+  std::vector<bool> is_there;
+  for (const Snapshot& snapshot : taken) {
+    SnapshotChunk chunk{.snapshot = snapshot, .offset = 0, .length = 10};
+    is_there.push_back(files.fill(chunk).value());
+  }
+  EXPECT_EQ(is_there, (std::vector{false, true, false, true}));
 }
 
 TEST_F(KeeperTest, ASnapshotFromTheLeaderIsInstalledFromItsChunks) {
@@ -163,7 +183,7 @@ TEST_F(KeeperTest, ASnapshotFromTheLeaderIsInstalledFromItsChunks) {
     ASSERT_TRUE(done) << done.error().to_string();
     ASSERT_TRUE(done.value().installed);
     EXPECT_EQ(done.value().installed->hash(), hash);
-    ASSERT_TRUE(opened.keeper->retire(snapshot));
+    ASSERT_TRUE(opened.keeper->retain(std::vector{snapshot}));
   }
   auto again = open();
   EXPECT_EQ(again.restored.stored.snapshot, snapshot);

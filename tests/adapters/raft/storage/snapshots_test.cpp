@@ -159,7 +159,7 @@ TEST(Snapshots, RetainKeepsTheMarkedOneAndPartsAboveIt) {
   ASSERT_TRUE(retain(place_on(disk), label));
   EXPECT_EQ(disk.paths(), (std::vector<std::string>{whole, "snap/000000000000000a-0000000000000002.snap",
                                                     "snap/000000000000000b-0000000000000002.snap.part", "snap/else"}));
-  ASSERT_TRUE(retain(place_on(disk), label, true));
+  ASSERT_TRUE(retain(place_on(disk), label, {.removes_newer = true}));
   EXPECT_EQ(disk.paths(),
             (std::vector<std::string>{whole, "snap/000000000000000b-0000000000000002.snap.part", "snap/else"}));
 }

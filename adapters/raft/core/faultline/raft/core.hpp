@@ -216,6 +216,7 @@ struct FollowerStatus {
   std::uint64_t snapshot_offset = 0;
   bool learner = false;
   bool heard = false;  // within T
+  Duration silence{};  // since it last answered, or since this leader began to send to it
 };
 
 // Counted since the start.

@@ -43,8 +43,13 @@ struct LeaseReport {
   LogIndex applied;             // of the leader when it said so
   friend bool operator==(const LeaseReport&, const LeaseReport&) = default;
 };
+// The sender's address, for a node that may have missed the change that added it (address_book.hpp).
+struct Introduction {
+  std::string address;
+  friend bool operator==(const Introduction&, const Introduction&) = default;
+};
 
-using Word = std::variant<Message, Forward, Refused, LeaseQuestion, LeaseReport>;
+using Word = std::variant<Message, Forward, Refused, LeaseQuestion, LeaseReport, Introduction>;
 
 struct Frame {
   NodeId from;

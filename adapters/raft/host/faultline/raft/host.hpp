@@ -2,12 +2,13 @@
 // waits for them. raftd and the simulator differ only in what they do with its Output.
 //
 // Inputs are calls with the time, read *after* the input arrived (lease reads rely on it); then flush() gives what is to be done:
+//   addresses   where nodes are, if that is news; tell the network before the frames
 //   frames      hand to the network now; losing one is harmless
 //   chunks      the same, after filling in the bytes of their snapshot (SnapshotFiles::fill); or drop them
 //   jobs        hand to the disk, in order; when one is durable say persisted(its number). Several may be done with one sync, and then only the
 //               last need be reported. A failed one ends the node: never report it, never send anything again
 //   export_to   write this snapshot (SnapshotFiles::write), anywhere, then report exported(); the store goes on meanwhile
-//   retire      snapshots below this one are not needed any more, once all jobs so far are done
+//   retained    once all jobs so far are done, only these snapshots are needed (Keeper::retain)
 //   answers     of requests, each once
 //   events      what happened, for the log of events
 //
@@ -20,6 +21,7 @@
 // Owner: one thread. Determinism: the same inputs give the same outputs.
 #pragma once
 
+#include <faultline/raft/address_book.hpp>
 #include <faultline/raft/core.hpp>
 #include <faultline/raft/frame.hpp>
 #include <faultline/raft/kv/lock.hpp>
@@ -40,6 +42,7 @@ namespace faultline::raft {
 
 struct HostOptions {
   Options raft;
+  std::vector<Member> contacts;  // of a node that joins: itself, and the members that it was told of
   ReadMode reads = ReadMode::index;
   // Applied between two snapshots, at least; 0: never. They also wait until the entries since the last one weigh as much as it does, so
   // that writing snapshots costs no more than writing the log (Ongaro's dissertation, 5.1.2).
@@ -56,7 +59,9 @@ struct Write {
 };
 // Answered Done when store() may be read: it then holds all that was committed when the request came (as far as the read mode promises).
 // A read that may be stale needs no request.
-struct Read {};
+struct Read {
+  std::optional<Duration> timeout = {};  // instead of HostOptions::request_timeout
+};
 struct LeaseTimeToLive {
   kv::LeaseId id = kv::no_lease;
   bool keys = false;
@@ -69,12 +74,15 @@ struct Lock {
 struct Transfer {
   NodeId target;
 };
-// At the leader only. Answered when the configuration is committed and no longer joint; asking for what is so already succeeds.
+// At the leader only. Answered when the configuration is committed and no longer joint.
 struct ChangeMembers {
   enum class Kind : std::uint8_t { add_learner, promote, remove };
   Kind kind = Kind::add_learner;
   Member member;  // the stay is ignored; promote and remove look at the id alone
 };
+// Whether this refusal of a change means that the members already are as it asks.
+bool says_already_changed(ChangeMembers::Kind kind, std::string_view refusal);
+
 using Request = std::variant<Write, Read, LeaseTimeToLive, Lock, Transfer, ChangeMembers>;
 
 struct LeaseAnswer {
@@ -118,11 +126,12 @@ struct HostEvent {
 };
 
 struct Output {
+  std::vector<std::pair<NodeId, std::string>> addresses;
   std::vector<Frame> frames;
   std::vector<Frame> chunks;
   std::vector<DiskJob> jobs;
   std::optional<Export> export_to;
-  std::optional<Snapshot> retire;  // the oldest one still needed
+  std::vector<Snapshot> retained;  // oldest first; empty if nothing has changed
   std::vector<Answer> answers;
   std::vector<HostEvent> events;
 
@@ -171,6 +180,7 @@ class Host {
   [[nodiscard]] const Raft& raft() const { return raft_; }
   [[nodiscard]] const HostOptions& options() const { return options_; }
   [[nodiscard]] const HostCounters& counters() const { return counters_; }
+  [[nodiscard]] std::size_t snapshots_kept() const { return snapshots_.size(); }
 
  private:
   struct Pending {
@@ -229,14 +239,18 @@ class Host {
   void settle_lease_reports();
   void settle_locks();
   void settle_members();
-  void settle_snapshots();
+  void retire_snapshots();
+  void begin_export();
   void expire(Instant now);
   void follow_leadership(Instant now);
   void follow_config();
+  void learn_address(NodeId node, const std::string& address);
+  void address_frames(Instant now);
   void begin(Instant now, RequestId id, Pending& pending);
   void ask_lease(Instant now, RequestId id, Pending& pending);
   void begin_change(RequestId id, const ChangeMembers& change);
   [[nodiscard]] bool is_changed(const ChangeMembers& change) const;
+  [[nodiscard]] bool has_live_majority(const std::vector<Member>& voters) const;
   [[nodiscard]] LeaseAnswer lease_answer(const LeaseTimeToLive& asked, std::int64_t remaining) const;
   [[nodiscard]] kv::Failure out_of_time(const Pending& pending) const;
 
@@ -244,6 +258,7 @@ class Host {
   Raft raft_;
   kv::Store store_;
   std::unique_ptr<Lessor> lessor_;
+  AddressBook addresses_;
   std::array<Output, 2> outputs_;
   Output* out_ = &outputs_[0];  // what is collected; the other one was flushed last
   HostCounters counters_;
@@ -275,6 +290,8 @@ class Host {
 
   std::vector<Snapshot> snapshots_;  // durable here, oldest first
   bool exporting_ = false;
+  bool has_overtaken_export_ = false;  // Its file is still there.
+  std::uint64_t last_chunk_job_ = 0;
   LogIndex exported_at_;
   std::uint64_t bytes_since_ = 0;  // of the entries applied since then
 

@@ -32,8 +32,15 @@ class SnapshotFiles {
  public:
   SnapshotFiles(storage::Disk& disk, const KeeperOptions& options);
 
-  // Writes the view, durable when it returns; the label comes back with size and checksum. Nothing: no space.
-  Result<std::optional<Snapshot>> write(Export job);
+  // An export whose bytes are written, but neither synced nor under their final name.
+  struct Part {
+    Snapshot label;
+    storage::SnapshotWriter writer;
+  };
+  // Nothing: no space.
+  Result<std::optional<Part>> write(Export job);
+  // Makes it durable; the label comes back with size and checksum.
+  static Result<Snapshot> finish(Part part);
   // Fills in the bytes of a chunk that leaves; false if the snapshot is not here any more.
   Result<bool> fill(SnapshotChunk& chunk);
 
@@ -61,8 +68,9 @@ class Keeper {
   Result<DoneJobs> run(std::span<const DiskJob> jobs);
   // The exported snapshot is durable: the log notes it.
   Result<void> mark(const Snapshot& snapshot);
-  // Removes files below the oldest snapshot that is still needed, and log segments below the newest.
-  Result<void> retire(const Snapshot& oldest);
+  // Removes the other snapshot files below the newest of these, and the log segments below it.
+  // REQUIRES: they are in order, and no export is being written.
+  Result<void> retain(std::span<const Snapshot> needed);
 
   [[nodiscard]] const storage::Wal& wal() const { return *wal_; }
 

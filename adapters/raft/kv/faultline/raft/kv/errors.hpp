@@ -29,6 +29,14 @@ inline Failure too_many_requests() { return {8, "etcdserver: too many requests"}
 inline Failure no_space() { return {8, "etcdserver: mvcc: database space exceeded"}; }
 inline Failure not_leader() { return {9, "etcdserver: not leader"}; }
 inline Failure bad_leader_transferee() { return {9, "etcdserver: bad leader transferee"}; }
+inline Failure member_exists() { return {9, "etcdserver: member ID already exist"}; }
+inline Failure peer_url_exists() { return {9, "etcdserver: Peer URLs already exists"}; }
+inline Failure member_not_found() { return {5, "etcdserver: member not found"}; }
+inline Failure member_not_learner() { return {9, "etcdserver: can only promote a learner member"}; }
+inline Failure learner_not_ready() {
+  return {9, "etcdserver: can only promote a learner member which is in sync with leader"};
+}
+inline Failure unhealthy_cluster() { return {14, "etcdserver: unhealthy cluster"}; }
 inline Failure timed_out() { return {14, "etcdserver: request timed out"}; }
 inline Failure timed_out_leader_failed() {
   return {14, "etcdserver: request timed out, possibly due to previous leader failure"};

@@ -91,6 +91,7 @@ struct Watch {
   bool no_delete = false;
   bool prev_kv = false;
   std::size_t records_max = 10'000;  // to look at in one call, rounded up to a whole revision
+  std::size_t bytes_max = SIZE_MAX;  // of their values, likewise
 };
 
 struct WatchPage {

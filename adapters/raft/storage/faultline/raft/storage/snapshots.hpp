@@ -20,6 +20,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace faultline::raft::storage {
 
@@ -80,8 +81,11 @@ class SnapshotReader {
   std::unique_ptr<Whole> whole_;
 };
 
-// Removes every snapshot and part below `mark`, after the Wal has it. When `also_above`, also the snapshots above it: at start, where
-// the Wal alone says which snapshot counts. Parts above it stay, to be taken up again.
-Result<void> retain(SnapshotPlace place, Mark mark, bool also_above = false);
+struct Retention {
+  std::vector<Mark> older = {};  // These snapshots stay, since they are still being sent.
+  bool removes_newer = false;    // at start, where the Wal alone says which snapshot counts
+};
+// Removes the snapshots and parts below `mark`, after the Wal has it. Parts above it stay, to be taken up again.
+Result<void> retain(SnapshotPlace place, Mark mark, const Retention& retention = {});
 
 }  // namespace faultline::raft::storage
