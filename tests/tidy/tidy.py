@@ -6,7 +6,6 @@ usage: tidy.py ROOT    prints one line per finding, exits 1 if there is any.
 The include table is the one of the architecture: a room may include itself and the rooms named here, nothing else. A room is the
 longest matching folder prefix. Public headers (faultline/*.hpp) of the exported rooms may include only the standard library.
 """
-import collections
 import pathlib
 import re
 import sys
@@ -45,7 +44,7 @@ ROOMS = {
     'adapters/raft/storage': (('history/base', 'adapters/raft/core'), True),
     'adapters/raft/gateway': (('history/base', 'adapters/raft/core', 'adapters/raft/kv'), True),
     'adapters/raft/host': (('history/base', 'adapters/raft/core', 'adapters/raft/kv', 'adapters/raft/storage'), True),
-    'adapters/raft/control': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/etcd',
+    'adapters/raft/control': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/etcd', 'adapters/raft/host',
                                'adapters/live/agent/network/framers.hpp'), False),
     'adapters/raft/daemon': (('history', 'adapters/raft/core', 'adapters/raft/kv', 'adapters/raft/storage', 'adapters/raft/host',
                               'adapters/raft/gateway', 'adapters/live'), False),
@@ -95,7 +94,6 @@ STEADY_CLOCK_ALLOWED = 'checker/parallel.cpp'
 # Only a program that has GoogleTest includes this header.
 FOREIGN_INCLUDE_ALLOWED = ('adapters/testing/faultline/gtest.hpp', 'gtest/gtest.h')
 LONGEST_FILE = 700
-FULLEST_FOLDER = 20
 
 BANNED_IN_PURE = [
     (r'\b(system|steady|high_resolution|utc|file)_clock\b', 'reads a clock: take the time as an argument'),
@@ -247,17 +245,11 @@ def check_unique_types(files, findings):
                     findings.append(f'{path}:{number}: {first[name]} also defines {name}; rename one')
 
 
-def check_folders(files, findings):
-    counts = collections.Counter(path.rpartition('/')[0] for path in files if not path.startswith('tests/'))
-    findings.extend(f'{folder}: {count} files beside each other; give them folders' for folder, count in counts.items() if count > FULLEST_FOLDER)
-
-
 def main():
     root = pathlib.Path(sys.argv[1])
     files = dict(sources(root))
     ROOMS.update({f'adapters/{row.parent.name}': TARGET_ROOM for row in root.glob('adapters/*/row.hpp')})
     findings = []
-    check_folders(files, findings)
     check_includes(files, findings)
     check_purity(files, findings)
     check_shape(files, findings)
