@@ -13,10 +13,10 @@ if(FAULTLINE_TESTS)
       history
       checker checker/proof checker/register checker/monitors checker/online checker/txn checker/weak checker/mvcc checker/cumulative
       checker/raft workloads nemesis reports
-      adapters/live adapters/live/clock adapters/live/disk adapters/live/remote adapters/sim adapters/protocols adapters/etcd adapters/etcd/conformance
+      adapters/live adapters/live/clock adapters/live/disk adapters/live/remote adapters/sim adapters/sim/protocols adapters/etcd adapters/etcd/conformance
       adapters/raft/core adapters/raft/storage adapters/raft/kv adapters/raft/gateway adapters/raft/host adapters/raft/daemon adapters/raft/sim
       adapters/raft/control adapters/raft/disks adapters/redis adapters/maelstrom adapters/wire adapters/wire/formats
-      adapters/members adapters/systems adapters/runner adapters/serve adapters/cli adapters/suite adapters/testing
+      adapters/live/members adapters/systems adapters/app/runner adapters/app/serve adapters/cli adapters/app/suite adapters/app/testing
       browser campaigns hosts kubernetes triage fuzz launcher readme tidy install scenarios mutants subjects release tiers)
     if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64" OR NOT folder MATCHES "live/(clock|disk)")
       add_subdirectory(${folder})
@@ -25,7 +25,7 @@ if(FAULTLINE_TESTS)
 endif()
 if(FAULTLINE_BENCH AND NOT FAULTLINE_TESTS)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
-  add_subdirectory(adapters/protocols)
+  add_subdirectory(adapters/sim/protocols)
 endif()
 if(FAULTLINE_BENCH AND EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/bench/CMakeLists.txt")
   add_subdirectory(bench)

@@ -6,7 +6,7 @@ faultline_room(cli_check EXPORTED LIGHT SANITIZED SOURCES_FROM . options options
 target_include_directories(faultline_cli_check PRIVATE ../live ${CMAKE_CURRENT_BINARY_DIR}/generated)
 
 # The names of the catalogue's systems are choices of --target.
-file(GLOB catalogue CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}/adapters/catalogue ../catalogue/*/system.toml)
+file(GLOB catalogue CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}/adapters/systems/catalogue ../systems/catalogue/*/system.toml)
 list(TRANSFORM catalogue REPLACE "/.*" "")
 list(JOIN catalogue "|" catalogue)
 file(CONFIGURE OUTPUT generated/catalogue_names.inc CONTENT "\"@catalogue@\"\n" @ONLY)

@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 
-#include "adapters/runner/results/run_directory.hpp"
+#include "adapters/app/runner/results/run_directory.hpp"
 #include "console.hpp"
 #include "options/settings.hpp"
 

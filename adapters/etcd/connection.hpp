@@ -7,7 +7,7 @@
 #include <faultline/etcd/access.hpp>
 #include <faultline/etcd/codec.hpp>
 
-#include "adapters/http/grpc.hpp"
+#include "adapters/live/http/grpc.hpp"
 
 namespace faultline::etcd {
 

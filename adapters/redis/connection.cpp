@@ -18,7 +18,7 @@
 
 #include <faultline/assert.hpp>
 
-#include "adapters/http/look_up.hpp"
+#include "adapters/live/http/look_up.hpp"
 
 namespace faultline::redis {
 namespace {

@@ -8,7 +8,7 @@
 #include <faultline/live/running_target.hpp>
 #include <faultline/text.hpp>
 
-#include "adapters/http/urls.hpp"
+#include "adapters/live/http/urls.hpp"
 #include "adapters/live/secrets/secrets.hpp"
 #include "client.hpp"
 #include "connection.hpp"

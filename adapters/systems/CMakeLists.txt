@@ -5,8 +5,8 @@ faultline_room(systems ASIO WAITS SOURCES_FROM . running started DEPENDS systems
 
 # The program looks for the catalogue beside its own directory, in a build as in an installation.
 file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/share/faultline)
-file(CREATE_LINK ${PROJECT_SOURCE_DIR}/adapters/catalogue ${CMAKE_BINARY_DIR}/share/faultline/catalogue SYMBOLIC)
-file(CREATE_LINK ${PROJECT_SOURCE_DIR}/adapters/examples ${CMAKE_BINARY_DIR}/share/faultline/examples SYMBOLIC)
+file(CREATE_LINK ${PROJECT_SOURCE_DIR}/adapters/systems/catalogue ${CMAKE_BINARY_DIR}/share/faultline/catalogue SYMBOLIC)
+file(CREATE_LINK ${PROJECT_SOURCE_DIR}/adapters/systems/examples ${CMAKE_BINARY_DIR}/share/faultline/examples SYMBOLIC)
 
 # The starters are part of the program, so that a copy of it alone can write them.
 file(GLOB starters CONFIGURE_DEPENDS starters/*.*)

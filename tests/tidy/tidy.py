@@ -22,7 +22,7 @@ ROOMS = {
     'reports': (('history', 'checker'), True),
     'adapters/sim': (('history', 'checker', 'workloads', 'nemesis'), True),
     'adapters/sim/example': (('adapters/cli',), True),
-    'adapters/protocols': (('history', 'workloads', 'adapters/sim'), True),
+    'adapters/sim/protocols': (('history', 'workloads', 'adapters/sim'), True),
     'adapters/live/clock': (('history/base',), False),
     'adapters/live/disk': (('history/base', 'nemesis/faultline/action.hpp', 'nemesis/faultline/node_view.hpp'), False),
     'adapters/live': (('history', 'workloads', 'nemesis', 'adapters/live/clock', 'adapters/live/disk', PROCESS_GROUP), False),
@@ -34,10 +34,10 @@ ROOMS = {
                               'adapters/live/agent/wire/traffic_json.hpp', 'adapters/live/agent/wire/hex.hpp',
                               'adapters/live/agent/wire/data_state.hpp', 'adapters/live/agent/wire/member_survey.hpp'), False),
     'adapters/live/containers': (('history', 'nemesis', 'adapters/live'), False),
-    'adapters/http': (('history', 'adapters/live'), False),
-    'adapters/members': (('history', 'adapters/live', 'adapters/http'), False),
+    'adapters/live/http': (('history', 'adapters/live'), False),
+    'adapters/live/members': (('history', 'adapters/live', 'adapters/live/http'), False),
     # Of etcd it uses the fence of locks, and base64.
-    'adapters/systems': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/http', 'adapters/members', 'adapters/etcd',
+    'adapters/systems': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/live/http', 'adapters/live/members', 'adapters/etcd',
                           'adapters/wire/settings.hpp', 'adapters/platform/toml_text.hpp', 'adapters/platform/reference_row.hpp', PROCESS_GROUP), False),
     'adapters/raft/core': (('history/base',), True),
     'adapters/raft/kv': (('history/base', 'adapters/raft/core'), True),
@@ -54,45 +54,45 @@ ROOMS = {
     'adapters/wire': (('history', 'checker', 'nemesis', 'adapters/live', 'adapters/platform'), False),
     'adapters/wire/formats': (('history', 'adapters/wire/decoder.hpp', 'adapters/platform', 'adapters/raft/core',
                                'adapters/raft/host'), False),
-    'adapters/serve': (('history', 'checker', 'reports'), False),
+    'adapters/app/serve': (('history', 'checker', 'reports'), False),
     'adapters/platform': (('history', 'adapters/live/local/pidfd.hpp'), False),
-    'adapters/deterministic': (('history', 'adapters/live', 'adapters/platform'), False),
-    'adapters/testing': (('history', 'checker', 'reports', 'adapters/platform'), False),
-    'adapters/model': (('history', 'checker', 'adapters/platform'), False),
-    'adapters/runner/results': (('history', 'checker', 'reports', 'adapters/platform', 'adapters/model'), False),
-    'adapters/runner': (('history', 'checker', 'workloads', 'nemesis', 'reports', 'adapters/platform', 'adapters/runner/results',
-                         'adapters/deterministic', 'adapters/live', 'adapters/live/remote', 'adapters/live/containers',
+    'adapters/live/deterministic': (('history', 'adapters/live', 'adapters/platform'), False),
+    'adapters/app/testing': (('history', 'checker', 'reports', 'adapters/platform'), False),
+    'adapters/app/model': (('history', 'checker', 'adapters/platform'), False),
+    'adapters/app/runner/results': (('history', 'checker', 'reports', 'adapters/platform', 'adapters/app/model'), False),
+    'adapters/app/runner': (('history', 'checker', 'workloads', 'nemesis', 'reports', 'adapters/platform', 'adapters/app/runner/results',
+                         'adapters/live/deterministic', 'adapters/live', 'adapters/live/remote', 'adapters/live/containers',
                          'adapters/systems', 'adapters/maelstrom', 'adapters/wire'), False),
-    'adapters/campaign': (('history', 'reports', 'adapters/platform', 'adapters/campaign/ledger',
+    'adapters/app/campaign': (('history', 'reports', 'adapters/platform', 'adapters/app/campaign/ledger',
                            'adapters/live/leftovers/mounts.hpp'), False),
-    'adapters/campaign/hunt': (('history', 'workloads', 'nemesis', 'reports', 'adapters/platform', 'adapters/campaign',
-                                'adapters/campaign/ledger', 'adapters/campaign/suite', 'adapters/live/leftovers/mounts.hpp'), False),
-    'adapters/campaign/suite': (('history', 'nemesis', 'reports', 'adapters/campaign/ledger', 'adapters/platform/spelling.hpp'), True),
+    'adapters/app/campaign/hunt': (('history', 'workloads', 'nemesis', 'reports', 'adapters/platform', 'adapters/app/campaign',
+                                'adapters/app/campaign/ledger', 'adapters/app/campaign/suite', 'adapters/live/leftovers/mounts.hpp'), False),
+    'adapters/app/campaign/suite': (('history', 'nemesis', 'reports', 'adapters/app/campaign/ledger', 'adapters/platform/spelling.hpp'), True),
     # The matrix, the records and the triage of campaigns: pure, beside the table of options that the matrix is checked against.
-    'adapters/campaign/ledger': (('history', 'nemesis', 'reports', 'adapters/cli/options/options.hpp', 'adapters/cli/options/units.hpp',
+    'adapters/app/campaign/ledger': (('history', 'nemesis', 'reports', 'adapters/cli/options/options.hpp', 'adapters/cli/options/units.hpp',
                                   'adapters/cli/options/catalogue.hpp', 'adapters/cli/options/shipped.hpp',
                                   'adapters/cli/options/inheritance.hpp', 'adapters/cli/options/parsing/suggestions.hpp',
                                   'adapters/platform/spelling.hpp', 'adapters/platform/reference_row.hpp',
                                   'adapters/platform/toml_text.hpp'), True),
-    'adapters/triage/rules': (('history', 'nemesis'), True),
-    'adapters/triage': (('history', 'nemesis', 'reports', 'adapters/triage/rules', 'adapters/platform', 'adapters/runner',
-                         'adapters/runner/results', 'adapters/campaign/job_pool.hpp', 'adapters/campaign/hunt/hunt_directory.hpp',
-                         'adapters/live', 'adapters/systems', 'adapters/model'), False),
+    'adapters/app/triage/rules': (('history', 'nemesis'), True),
+    'adapters/app/triage': (('history', 'nemesis', 'reports', 'adapters/app/triage/rules', 'adapters/platform', 'adapters/app/runner',
+                         'adapters/app/runner/results', 'adapters/app/campaign/job_pool.hpp', 'adapters/app/campaign/hunt/hunt_directory.hpp',
+                         'adapters/live', 'adapters/systems', 'adapters/app/model'), False),
     'adapters/cli': (None, False),
     'tests': (None, False),
 }
 # Of every folder below adapters/ that has a row.hpp.
-TARGET_ROOM = (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/http', 'adapters/members',
+TARGET_ROOM = (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/live/http', 'adapters/live/members',
                 'adapters/wire/settings.hpp'), False)
 EXPORTED = ('history/base', 'history', 'checker', 'workloads', 'nemesis', 'reports', 'adapters/sim', 'adapters/cli',
-            'adapters/testing')
+            'adapters/app/testing')
 # Within their room, each of these folders may include only those before it.
 LAYERS = ('nemesis/stage', 'nemesis/steps', 'nemesis/suite', 'nemesis/walks', 'nemesis/episodes', 'nemesis/player')
 THREADS_ALLOWED = ('checker/parallel.cpp',)
 # It times a limit for a caller who brings no clock.
 STEADY_CLOCK_ALLOWED = 'checker/parallel.cpp'
 # Only a program that has GoogleTest includes this header.
-FOREIGN_INCLUDE_ALLOWED = ('adapters/testing/faultline/gtest.hpp', 'gtest/gtest.h')
+FOREIGN_INCLUDE_ALLOWED = ('adapters/app/testing/faultline/gtest.hpp', 'gtest/gtest.h')
 LONGEST_FILE = 700
 
 BANNED_IN_PURE = [

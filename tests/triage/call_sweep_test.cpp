@@ -1,5 +1,5 @@
 // Which file calls a confirmation strikes, and at which of them it aims its further runs.
-#include "adapters/triage/call_sweep.hpp"
+#include "adapters/app/triage/call_sweep.hpp"
 
 #include <faultline/formats.hpp>
 

@@ -1,5 +1,5 @@
 // What a page quotes from the logs and the thread dumps of a run.
-#include "adapters/runner/account/clues.hpp"
+#include "adapters/app/runner/account/clues.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "adapters/triage/rules/episode_shrinker.hpp"
+#include "adapters/app/triage/rules/episode_shrinker.hpp"
 
 #include <gtest/gtest.h>
 

@@ -7,8 +7,8 @@
 #include <filesystem>
 #include <fstream>
 
-#include "adapters/campaign/hunt/activity.hpp"
-#include "adapters/campaign/moved_pages.hpp"
+#include "adapters/app/campaign/hunt/activity.hpp"
+#include "adapters/app/campaign/moved_pages.hpp"
 #include "nemesis/episodes/episode_sentence.hpp"
 #include "reports/stored/test_steps.hpp"
 

@@ -1,4 +1,4 @@
-#include "adapters/triage/rules/needed_steps.hpp"
+#include "adapters/app/triage/rules/needed_steps.hpp"
 
 #include "tests/nemesis/player/toy_cluster.hpp"
 

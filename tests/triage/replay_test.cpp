@@ -1,4 +1,4 @@
-#include "adapters/triage/replay.hpp"
+#include "adapters/app/triage/replay.hpp"
 
 #include <gtest/gtest.h>
 

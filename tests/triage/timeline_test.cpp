@@ -7,8 +7,8 @@
 
 #include <unistd.h>
 
-#include "adapters/runner/record/run_info.hpp"
-#include "adapters/triage/finding_file.hpp"
+#include "adapters/app/runner/record/run_info.hpp"
+#include "adapters/app/triage/finding_file.hpp"
 #include "nemesis/episodes/situations.hpp"
 #include "reproduce/conversion.hpp"
 

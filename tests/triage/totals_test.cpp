@@ -7,9 +7,9 @@
 #include <chrono>
 #include <string>
 
-#include "adapters/campaign/hunt/hunt_state.hpp"
-#include "adapters/campaign/ledger/triage.hpp"
-#include "adapters/campaign/suite/blame.hpp"
+#include "adapters/app/campaign/hunt/hunt_state.hpp"
+#include "adapters/app/campaign/ledger/triage.hpp"
+#include "adapters/app/campaign/suite/blame.hpp"
 #include "adapters/cli/reference/finding_classes.hpp"
 #include "reports/campaign/campaign_words.hpp"
 #include "reports/finding_title.hpp"

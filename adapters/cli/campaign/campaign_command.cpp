@@ -13,9 +13,9 @@
 #include <algorithm>
 #include <set>
 
-#include "adapters/campaign/engine.hpp"
-#include "adapters/campaign/pages.hpp"
-#include "adapters/deterministic/kernel.hpp"
+#include "adapters/app/campaign/engine.hpp"
+#include "adapters/app/campaign/pages.hpp"
+#include "adapters/live/deterministic/kernel.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
 #include "check/judge.hpp"

@@ -6,11 +6,11 @@
 
 #include <fmt/format.h>
 
-#include "adapters/campaign/hunt/hunt_engine.hpp"
-#include "adapters/deterministic/kernel.hpp"
+#include "adapters/app/campaign/hunt/hunt_engine.hpp"
+#include "adapters/app/runner/episodes/playing.hpp"
+#include "adapters/app/runner/sampling.hpp"
+#include "adapters/live/deterministic/kernel.hpp"
 #include "adapters/platform/toml_text.hpp"
-#include "adapters/runner/episodes/playing.hpp"
-#include "adapters/runner/sampling.hpp"
 #include "check/judge.hpp"
 #include "commands.hpp"
 #include "known_option.hpp"

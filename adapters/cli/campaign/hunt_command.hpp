@@ -1,7 +1,7 @@
 // A hunt, whether `faultline hunt` or a campaign file with [hunt] asks for it.
 #pragma once
 
-#include "adapters/campaign/ledger/matrix.hpp"
+#include "adapters/app/campaign/ledger/matrix.hpp"
 #include "console.hpp"
 
 namespace faultline::cli {

@@ -6,7 +6,7 @@
 
 #include <filesystem>
 
-#include "adapters/campaign/ledger/matrix.hpp"
+#include "adapters/app/campaign/ledger/matrix.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/toml_text.hpp"
 #include "nemesis/fields.hpp"

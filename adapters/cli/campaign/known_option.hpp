@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "adapters/campaign/ledger/matrix.hpp"
+#include "adapters/app/campaign/ledger/matrix.hpp"
 #include "options/settings.hpp"
 
 namespace faultline::cli {

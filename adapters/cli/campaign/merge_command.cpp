@@ -6,10 +6,10 @@
 
 #include <algorithm>
 
-#include "adapters/campaign/hunt/hunt_directory.hpp"
-#include "adapters/campaign/ledger/record.hpp"
-#include "adapters/campaign/moved_pages.hpp"
-#include "adapters/campaign/pages.hpp"
+#include "adapters/app/campaign/hunt/hunt_directory.hpp"
+#include "adapters/app/campaign/ledger/record.hpp"
+#include "adapters/app/campaign/moved_pages.hpp"
+#include "adapters/app/campaign/pages.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
 #include "check/judge.hpp"

@@ -13,11 +13,11 @@
 #include <set>
 #include <span>
 
+#include "adapters/app/runner/deployment/faults/host_survey.hpp"
+#include "adapters/app/runner/run_plan.hpp"
+#include "adapters/app/runner/schedule_file.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
-#include "adapters/runner/deployment/faults/host_survey.hpp"
-#include "adapters/runner/run_plan.hpp"
-#include "adapters/runner/schedule_file.hpp"
 #include "history/base/phrases.hpp"
 #include "options/catalogue.hpp"
 #include "options/password.hpp"

@@ -1,9 +1,9 @@
 // What campaigns and hunts find out before their first run.
 #pragma once
 
-#include "adapters/campaign/ledger/matrix.hpp"
-#include "adapters/campaign/ledger/shard.hpp"
-#include "adapters/runner/run_config.hpp"
+#include "adapters/app/campaign/ledger/matrix.hpp"
+#include "adapters/app/campaign/ledger/shard.hpp"
+#include "adapters/app/runner/run_config.hpp"
 #include "console.hpp"
 
 namespace faultline::cli {

@@ -4,8 +4,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "adapters/campaign/moved_pages.hpp"
-#include "adapters/campaign/pages.hpp"
+#include "adapters/app/campaign/moved_pages.hpp"
+#include "adapters/app/campaign/pages.hpp"
 #include "reports/campaign/campaign_lines.hpp"
 #include "reports/campaign/changes.hpp"
 #include "reports/finding_title.hpp"

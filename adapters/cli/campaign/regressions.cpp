@@ -1,9 +1,9 @@
 #include "regressions.hpp"
 
-#include "adapters/campaign/hunt/hunt_directory.hpp"
+#include "adapters/app/campaign/hunt/hunt_directory.hpp"
+#include "adapters/app/triage/finding_file.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
-#include "adapters/triage/finding_file.hpp"
 #include "options/inheritance.hpp"
 #include "reproduce/conversion.hpp"
 

@@ -1,8 +1,8 @@
 // The regression tests that a hunt runs before it searches.
 #pragma once
 
-#include "adapters/campaign/hunt/planner.hpp"
-#include "adapters/triage/reproducer.hpp"
+#include "adapters/app/campaign/hunt/planner.hpp"
+#include "adapters/app/triage/reproducer.hpp"
 
 namespace faultline::cli {
 

@@ -1,7 +1,7 @@
 // Finds the commit of the system that a suite, hunt or campaign tests.
 #pragma once
 
-#include "adapters/campaign/ledger/matrix.hpp"
+#include "adapters/app/campaign/ledger/matrix.hpp"
 
 namespace faultline::cli {
 

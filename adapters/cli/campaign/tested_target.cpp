@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <filesystem>
 
-#include "adapters/model/command.hpp"
+#include "adapters/app/model/command.hpp"
 #include "check/model_option.hpp"
 #include "history/base/phrases.hpp"
 #include "options/inheritance.hpp"

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "adapters/campaign/ledger/matrix.hpp"
-#include "adapters/runner/run_config.hpp"
+#include "adapters/app/campaign/ledger/matrix.hpp"
+#include "adapters/app/runner/run_config.hpp"
 #include "options/settings.hpp"
 
 namespace faultline::cli {

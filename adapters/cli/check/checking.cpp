@@ -9,7 +9,7 @@
 #endif
 
 #include <faultline/consistency.hpp>
-#include "adapters/model/command.hpp"
+#include "adapters/app/model/command.hpp"
 #include "adapters/platform/memory_left.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "checker/cumulative/cumulative.hpp"

@@ -9,9 +9,9 @@
 #include <optional>
 #include <string>
 
+#include "adapters/app/runner/results/judge.hpp"
+#include "adapters/app/runner/results/run_files.hpp"
 #include "adapters/platform/system.hpp"
-#include "adapters/runner/results/judge.hpp"
-#include "adapters/runner/results/run_files.hpp"
 #include "console.hpp"
 #include "options/settings.hpp"
 

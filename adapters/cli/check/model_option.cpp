@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "adapters/model/command.hpp"
-#include "adapters/model/process.hpp"
+#include "adapters/app/model/command.hpp"
+#include "adapters/app/model/process.hpp"
 #include "checker/cumulative/cumulative.hpp"
 
 namespace faultline::cli {

@@ -8,7 +8,7 @@
 
 #include <algorithm>
 
-#include "adapters/model/process.hpp"
+#include "adapters/app/model/process.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "checker/cumulative/cumulative.hpp"
 #include "checker/proof/digest.hpp"

@@ -1,6 +1,6 @@
 // faultline, with every verb.
-#include "adapters/deterministic/guest.hpp"
-#include "adapters/runner/deployment/commands/action_guard.hpp"
+#include "adapters/app/runner/deployment/commands/action_guard.hpp"
+#include "adapters/live/deterministic/guest.hpp"
 #include "commands.hpp"
 #include "maelstrom/maelstrom_command.hpp"
 #include "sim/targets.hpp"

@@ -3,7 +3,7 @@
 
 #include <faultline/raft/sim/simulation.hpp>
 
-#include "adapters/protocols/protocols.hpp"
+#include "adapters/sim/protocols/protocols.hpp"
 
 namespace faultline::cli {
 

@@ -1,4 +1,4 @@
-// The catalogue: the descriptions that ship with faultline, one directory each in adapters/catalogue.
+// The catalogue: the descriptions that ship with faultline, one directory each in adapters/systems/catalogue.
 #pragma once
 
 #include <filesystem>

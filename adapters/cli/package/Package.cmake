@@ -16,7 +16,7 @@ faultline_install_output(fish/vendor_completions.d/faultline.fish --completion f
 install(PROGRAMS adapters/cli/ci/faultline-nights TYPE BIN)
 install(DIRECTORY adapters/cli/ci adapters/cli/actions DESTINATION ${CMAKE_INSTALL_DATADIR}/faultline PATTERN faultline-nights EXCLUDE)
 install(FILES adapters/etcd/releases/etcd-known.toml DESTINATION ${CMAKE_INSTALL_DATADIR}/faultline)
-install(DIRECTORY adapters/catalogue adapters/examples DESTINATION ${CMAKE_INSTALL_DATADIR}/faultline PATTERN __pycache__ EXCLUDE)
+install(DIRECTORY adapters/systems/catalogue adapters/systems/examples DESTINATION ${CMAKE_INSTALL_DATADIR}/faultline PATTERN __pycache__ EXCLUDE)
 install(DIRECTORY adapters/sim/example/ DESTINATION ${CMAKE_INSTALL_DATADIR}/faultline/mycore COMPONENT development)
 install(FILES LICENSE TYPE DOC RENAME copyright)
 install(FILES README.md TYPE DOC)

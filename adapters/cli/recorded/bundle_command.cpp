@@ -1,7 +1,7 @@
 // faultline bundle: hands a failing live run to triage::write_bundle(), and prints the result.
 #include <faultline/formats.hpp>
 
-#include "adapters/triage/bundle/bundle.hpp"
+#include "adapters/app/triage/bundle/bundle.hpp"
 #include "commands.hpp"
 #include "reproduce/conversion.hpp"
 #include "sim/simulated.hpp"

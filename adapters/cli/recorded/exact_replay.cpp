@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "adapters/deterministic/guest.hpp"
-#include "adapters/deterministic/kernel.hpp"
+#include "adapters/live/deterministic/guest.hpp"
+#include "adapters/live/deterministic/kernel.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "options/units.hpp"
 

@@ -9,9 +9,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "adapters/app/runner/schedule_file.hpp"
+#include "adapters/app/triage/replay.hpp"
 #include "adapters/platform/spelling.hpp"
-#include "adapters/runner/schedule_file.hpp"
-#include "adapters/triage/replay.hpp"
 #include "check/judge.hpp"
 #include "commands.hpp"
 #include "exact_replay.hpp"

@@ -1,6 +1,6 @@
 // faultline report: judges a run directory again and writes all its pages anew.
-#include "adapters/runner/record/conclude.hpp"
-#include "adapters/triage/finding_file.hpp"
+#include "adapters/app/runner/record/conclude.hpp"
+#include "adapters/app/triage/finding_file.hpp"
 #include "check/judge.hpp"
 #include "commands.hpp"
 #include "history/base/phrases.hpp"

@@ -10,7 +10,7 @@
 
 #include <map>
 
-#include "adapters/campaign/ledger/keys.hpp"
+#include "adapters/app/campaign/ledger/keys.hpp"
 #include "adapters/systems/description/keys.hpp"
 #include "commands.hpp"
 #include "environment.hpp"

@@ -8,10 +8,10 @@
 
 #include <set>
 
-#include "adapters/deterministic/kernel.hpp"
+#include "adapters/app/triage/confirmation.hpp"
+#include "adapters/app/triage/finding_file.hpp"
+#include "adapters/live/deterministic/kernel.hpp"
 #include "adapters/platform/spelling.hpp"
-#include "adapters/triage/confirmation.hpp"
-#include "adapters/triage/finding_file.hpp"
 #include "commands.hpp"
 #include "conversion.hpp"
 #include "options/units.hpp"

@@ -1,7 +1,7 @@
-// Converts between the settings of `run` and the typed options on which adapters/triage works.
+// Converts between the settings of `run` and the typed options on which adapters/app/triage works.
 #pragma once
 
-#include "adapters/triage/recorded_options.hpp"
+#include "adapters/app/triage/recorded_options.hpp"
 #include "options/settings.hpp"
 
 namespace faultline::cli {

@@ -5,12 +5,12 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "adapters/deterministic/kernel.hpp"
+#include "adapters/app/runner/schedule_file.hpp"
+#include "adapters/app/triage/finding_file.hpp"
+#include "adapters/app/triage/live_shrinker.hpp"
+#include "adapters/live/deterministic/kernel.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
-#include "adapters/runner/schedule_file.hpp"
-#include "adapters/triage/finding_file.hpp"
-#include "adapters/triage/live_shrinker.hpp"
 #include "commands.hpp"
 #include "conversion.hpp"
 #include "options/units.hpp"

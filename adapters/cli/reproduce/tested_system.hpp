@@ -2,7 +2,7 @@
 // copy in a bundle.
 #pragma once
 
-#include "adapters/triage/reproducer.hpp"
+#include "adapters/app/triage/reproducer.hpp"
 #include "console.hpp"
 
 namespace faultline::cli {

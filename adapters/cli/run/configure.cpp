@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "adapters/runner/refusals.hpp"
-#include "adapters/runner/schedule_file.hpp"
+#include "adapters/app/runner/refusals.hpp"
+#include "adapters/app/runner/schedule_file.hpp"
 #include "check/judge.hpp"
 #include "check/model_option.hpp"
 #include "deployment_options.hpp"

@@ -4,12 +4,12 @@
 
 #include <faultline/live/leftovers.hpp>
 
+#include "adapters/app/runner/deployment/commands/shell.hpp"
+#include "adapters/app/runner/deployment/faults/fault_plan.hpp"
+#include "adapters/app/runner/deployment/faults/host_survey.hpp"
+#include "adapters/app/runner/schedule_file.hpp"
 #include "adapters/live/secrets/secret_search.hpp"
 #include "adapters/platform/read_file.hpp"
-#include "adapters/runner/deployment/commands/shell.hpp"
-#include "adapters/runner/deployment/faults/fault_plan.hpp"
-#include "adapters/runner/deployment/faults/host_survey.hpp"
-#include "adapters/runner/schedule_file.hpp"
 #include "history/base/sha256.hpp"
 #include "options/shipped.hpp"
 #include "options/units.hpp"

@@ -1,7 +1,7 @@
 // The options for what is done to a running cluster, and the user's consent to that.
 #pragma once
 
-#include "adapters/runner/run_config.hpp"
+#include "adapters/app/runner/run_config.hpp"
 #include "console.hpp"
 
 namespace faultline::cli {

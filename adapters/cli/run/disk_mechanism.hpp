@@ -7,7 +7,7 @@
 
 #include <vector>
 
-#include "adapters/runner/run_config.hpp"
+#include "adapters/app/runner/run_config.hpp"
 #include "options/settings.hpp"
 
 namespace faultline::cli {

@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "adapters/app/runner/run_plan.hpp"
+#include "adapters/app/runner/schedule_file.hpp"
 #include "adapters/platform/process/process.hpp"
-#include "adapters/runner/run_plan.hpp"
-#include "adapters/runner/schedule_file.hpp"
 #include "options/units.hpp"
 
 namespace faultline::cli {

@@ -1,7 +1,7 @@
 // --deterministic: what the guest gets of a run.
 #pragma once
 
-#include "adapters/runner/run_config.hpp"
+#include "adapters/app/runner/run_config.hpp"
 #include "options/settings.hpp"
 
 namespace faultline::cli {

@@ -7,10 +7,10 @@
 
 #include <fmt/format.h>
 
+#include "adapters/app/runner/refusals.hpp"
+#include "adapters/app/runner/sampling.hpp"
+#include "adapters/app/runner/schedule_file.hpp"
 #include "adapters/platform/read_file.hpp"
-#include "adapters/runner/refusals.hpp"
-#include "adapters/runner/sampling.hpp"
-#include "adapters/runner/schedule_file.hpp"
 #include "history/base/amounts.hpp"
 #include "nemesis/episodes/sampler.hpp"
 #include "nemesis/episodes/words.hpp"

@@ -1,7 +1,7 @@
 // The options of a run with --preset: what its seed samples, and which faults it may choose from.
 #pragma once
 
-#include "adapters/runner/run_config.hpp"
+#include "adapters/app/runner/run_config.hpp"
 #include "console.hpp"
 #include "nemesis/episodes/experience.hpp"
 #include "options/settings.hpp"

@@ -6,8 +6,8 @@
 #include <filesystem>
 
 #include <faultline/text.hpp>
-#include "adapters/model/command.hpp"
-#include "adapters/model/process.hpp"
+#include "adapters/app/model/command.hpp"
+#include "adapters/app/model/process.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "check/model_option.hpp"
 #include "history/base/phrases.hpp"

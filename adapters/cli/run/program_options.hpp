@@ -1,7 +1,7 @@
 // A live run with --model-program, which is either the workload `program` or checks properties beside another.
 #pragma once
 
-#include "adapters/runner/run_config.hpp"
+#include "adapters/app/runner/run_config.hpp"
 #include "options/settings.hpp"
 
 namespace faultline::cli {

@@ -7,8 +7,8 @@
 
 #include <faultline/formats.hpp>
 
-#include "adapters/runner/runner.hpp"
-#include "adapters/runner/schedule_file.hpp"
+#include "adapters/app/runner/runner.hpp"
+#include "adapters/app/runner/schedule_file.hpp"
 #include "check/judge.hpp"
 #include "commands.hpp"
 #include "configure.hpp"

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "adapters/runner/sampling.hpp"
+#include "adapters/app/runner/sampling.hpp"
 #include "history/base/phrases.hpp"
 #include "nemesis/walks/walk.hpp"
 #include "options/inheritance.hpp"

@@ -1,8 +1,8 @@
 // Finds out which tests of the Raft suite a system can take, from its description and the user's options.
 #pragma once
 
-#include "adapters/campaign/suite/enumeration.hpp"
-#include "adapters/runner/run_config.hpp"
+#include "adapters/app/campaign/suite/enumeration.hpp"
+#include "adapters/app/runner/run_config.hpp"
 #include "options/settings.hpp"
 
 namespace faultline::cli {

@@ -14,8 +14,8 @@
 
 #include <algorithm>
 
-#include "adapters/deterministic/guest.hpp"
-#include "adapters/deterministic/kernel.hpp"
+#include "adapters/live/deterministic/guest.hpp"
+#include "adapters/live/deterministic/kernel.hpp"
 #include "adapters/platform/system.hpp"
 #include "commands.hpp"
 #include "options/catalogue.hpp"

@@ -6,7 +6,7 @@
 
 #include <thread>
 
-#include "adapters/runner/episodes/message_reading.hpp"
+#include "adapters/app/runner/episodes/message_reading.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::cli {

@@ -8,12 +8,12 @@
 
 #include <thread>
 
+#include "adapters/app/model/process.hpp"
+#include "adapters/app/runner/episodes/message_reading.hpp"
+#include "adapters/app/runner/refusals.hpp"
+#include "adapters/app/runner/targets.hpp"
 #include "adapters/live/secrets/secret_search.hpp"
-#include "adapters/model/process.hpp"
 #include "adapters/platform/spelling.hpp"
-#include "adapters/runner/episodes/message_reading.hpp"
-#include "adapters/runner/refusals.hpp"
-#include "adapters/runner/targets.hpp"
 #include "commands.hpp"
 #include "doctor_messages.hpp"
 #include "options/choices.hpp"

@@ -7,8 +7,8 @@
 
 #include <filesystem>
 
+#include "adapters/app/runner/results/run_directory.hpp"
 #include "adapters/platform/spelling.hpp"
-#include "adapters/runner/results/run_directory.hpp"
 #include "check/checking.hpp"
 #include "check/judge.hpp"
 #include "check/model_option.hpp"

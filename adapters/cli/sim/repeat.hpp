@@ -1,7 +1,7 @@
 // What `replay` is given, and its part in the simulator.
 #pragma once
 
-#include "adapters/runner/results/run_directory.hpp"
+#include "adapters/app/runner/results/run_directory.hpp"
 #include "commands.hpp"
 #include "simulated.hpp"
 

@@ -7,7 +7,7 @@
 
 #include <string>
 
-#include "adapters/runner/results/run_directory.hpp"
+#include "adapters/app/runner/results/run_directory.hpp"
 #include "console.hpp"
 #include "options/settings.hpp"
 #include "scenario.hpp"

@@ -3,7 +3,7 @@
 
 #include <filesystem>
 
-#include "adapters/campaign/suite/compare/failed_cases.hpp"
+#include "adapters/app/campaign/suite/compare/failed_cases.hpp"
 #include "options/settings.hpp"
 
 namespace faultline::cli {

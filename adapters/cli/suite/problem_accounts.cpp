@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
-#include "adapters/campaign/suite/suite_planner.hpp"
+#include "adapters/app/campaign/suite/suite_planner.hpp"
+#include "adapters/app/triage/finding_file.hpp"
 #include "adapters/platform/spelling.hpp"
-#include "adapters/triage/finding_file.hpp"
 #include "check/judge.hpp"
 #include "reproduce/conversion.hpp"
 #include "run/configure.hpp"

@@ -1,7 +1,7 @@
 // ProblemAccounts reads the runs of a suite's problems, each once, for their sentences and their steps. One thread.
 #pragma once
 
-#include "adapters/runner/record/conclude.hpp"
+#include "adapters/app/runner/record/conclude.hpp"
 #include "commands.hpp"
 #include "reports/suite/suite_report.hpp"
 

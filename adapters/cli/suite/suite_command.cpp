@@ -4,10 +4,10 @@
 
 #include <fmt/format.h>
 
-#include "adapters/campaign/hunt/suite_engine.hpp"
-#include "adapters/campaign/suite/suite_results.hpp"
+#include "adapters/app/campaign/hunt/suite_engine.hpp"
+#include "adapters/app/campaign/suite/suite_results.hpp"
+#include "adapters/app/runner/record/conclude.hpp"
 #include "adapters/platform/spelling.hpp"
-#include "adapters/runner/record/conclude.hpp"
 #include "campaign/known_option.hpp"
 #include "campaign/preparation.hpp"
 #include "campaign/tested_commit.hpp"

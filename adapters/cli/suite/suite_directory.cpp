@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "adapters/campaign/hunt/hunt_directory.hpp"
-#include "adapters/campaign/moved_pages.hpp"
+#include "adapters/app/campaign/hunt/hunt_directory.hpp"
+#include "adapters/app/campaign/moved_pages.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "check/judge.hpp"

@@ -1,7 +1,7 @@
 // The directory of a suite: its reports, and the merging of several shards into one.
 #pragma once
 
-#include "adapters/campaign/suite/played_suite.hpp"
+#include "adapters/app/campaign/suite/played_suite.hpp"
 #include "problem_accounts.hpp"
 
 namespace faultline::cli {

@@ -1,7 +1,7 @@
 // --inventory: the question before the first run on remote nodes.
 #pragma once
 
-#include "adapters/runner/run_config.hpp"
+#include "adapters/app/runner/run_config.hpp"
 #include "console.hpp"
 
 namespace faultline::cli {

@@ -1,7 +1,7 @@
 // The defaults and the limits of `--target maelstrom`.
 #pragma once
 
-#include "adapters/runner/run_config.hpp"
+#include "adapters/app/runner/run_config.hpp"
 #include "options/settings.hpp"
 
 namespace faultline::cli {

@@ -5,7 +5,7 @@
 
 #include <faultline/etcd/codec.hpp>
 
-#include "adapters/http/grpc.hpp"
+#include "adapters/live/http/grpc.hpp"
 
 namespace faultline::etcd::grpc {
 

@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "adapters/live/members/member_watch.hpp"
 #include "adapters/live/repeating.hpp"
-#include "adapters/members/member_watch.hpp"
 #include "history/base/phrases.hpp"
 #include "login.hpp"
 #include "member_comparison.hpp"

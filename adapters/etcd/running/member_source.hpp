@@ -6,7 +6,7 @@
 
 #include <faultline/etcd/probe.hpp>
 
-#include "adapters/members/member_view.hpp"
+#include "adapters/live/members/member_view.hpp"
 #include "gateway_watch.hpp"
 
 namespace faultline::etcd {

@@ -9,7 +9,7 @@
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
-#include "adapters/http/server.hpp"
+#include "adapters/live/http/server.hpp"
 
 #include "protocol.hpp"
 

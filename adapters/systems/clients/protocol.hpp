@@ -6,7 +6,7 @@
 #include <faultline/event.hpp>
 #include <faultline/systems/description.hpp>
 
-#include "adapters/http/reply.hpp"
+#include "adapters/live/http/reply.hpp"
 
 namespace faultline::systems {
 

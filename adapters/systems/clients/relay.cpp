@@ -5,7 +5,7 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/write.hpp>
 
-#include "adapters/http/connection.hpp"
+#include "adapters/live/http/connection.hpp"
 #include "description/pattern.hpp"
 
 namespace faultline::systems {

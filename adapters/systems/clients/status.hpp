@@ -4,7 +4,7 @@
 #include <faultline/system_event.hpp>
 #include <faultline/systems/description.hpp>
 
-#include "adapters/members/member_source.hpp"
+#include "adapters/live/members/member_source.hpp"
 
 namespace faultline::systems {
 

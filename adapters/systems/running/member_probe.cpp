@@ -4,7 +4,7 @@
 
 #include <faultline/formats.hpp>
 
-#include "adapters/http/urls.hpp"
+#include "adapters/live/http/urls.hpp"
 #include "adapters/live/secrets/secrets.hpp"
 #include "description/pattern.hpp"
 #include "history/base/phrases.hpp"

@@ -1,7 +1,7 @@
 // DescribedMembers: the members of a described cluster, as its status probe shows them. Any thread.
 #pragma once
 
-#include "adapters/members/member_view.hpp"
+#include "adapters/live/members/member_view.hpp"
 #include "member_probe.hpp"
 #include "sites.hpp"
 

@@ -4,7 +4,7 @@
 
 #include <faultline/systems/needs.hpp>
 
-#include "adapters/http/urls.hpp"
+#include "adapters/live/http/urls.hpp"
 #include "description/pattern.hpp"
 #include "history/base/phrases.hpp"
 

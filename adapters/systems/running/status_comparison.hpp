@@ -1,8 +1,8 @@
 // Compares the members of a described cluster by the digests and the lists in their statuses. It blocks.
 #pragma once
 
-#include "adapters/members/member_comparison.hpp"
-#include "adapters/members/member_watch.hpp"
+#include "adapters/live/members/member_comparison.hpp"
+#include "adapters/live/members/member_watch.hpp"
 
 namespace faultline::systems {
 

@@ -9,7 +9,7 @@
 #include <faultline/formats.hpp>
 #include <faultline/text.hpp>
 
-#include "adapters/http/connection.hpp"
+#include "adapters/live/http/connection.hpp"
 #include "adapters/live/secrets/secrets.hpp"
 #include "description/pattern.hpp"
 #include "history/base/phrases.hpp"

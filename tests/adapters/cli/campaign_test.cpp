@@ -6,12 +6,12 @@
 #include <set>
 #include <string>
 
-#include "adapters/campaign/ledger/earlier.hpp"
-#include "adapters/campaign/ledger/improving.hpp"
-#include "adapters/campaign/ledger/matrix.hpp"
-#include "adapters/campaign/ledger/record.hpp"
-#include "adapters/campaign/ledger/shard.hpp"
-#include "adapters/campaign/ledger/triage.hpp"
+#include "adapters/app/campaign/ledger/earlier.hpp"
+#include "adapters/app/campaign/ledger/improving.hpp"
+#include "adapters/app/campaign/ledger/matrix.hpp"
+#include "adapters/app/campaign/ledger/record.hpp"
+#include "adapters/app/campaign/ledger/shard.hpp"
+#include "adapters/app/campaign/ledger/triage.hpp"
 
 namespace faultline::campaign {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "adapters/campaign/ledger/matrix.hpp"
+#include "adapters/app/campaign/ledger/matrix.hpp"
 #include "adapters/cli/options/parsing/suggestions.hpp"
 #include "adapters/cli/options/parsing/synonyms.hpp"
 #include "adapters/cli/options/settings.hpp"

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "adapters/campaign/hunt/planner.hpp"
+#include "adapters/app/campaign/hunt/planner.hpp"
 #include "adapters/cli/campaign/tested_target.hpp"
 #include "adapters/cli/options/settings.hpp"
 #include "history/base/phrases.hpp"

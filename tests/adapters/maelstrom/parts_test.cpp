@@ -6,13 +6,13 @@
 
 #include <unistd.h>
 
+#include "adapters/app/runner/account/messages.hpp"
+#include "adapters/app/runner/record/node_logs.hpp"
 #include "adapters/live/message_log.hpp"
 #include "adapters/maelstrom/codec.hpp"
 #include "adapters/maelstrom/figures.hpp"
 #include "adapters/maelstrom/router/links.hpp"
 #include "adapters/maelstrom/router/services.hpp"
-#include "adapters/runner/account/messages.hpp"
-#include "adapters/runner/record/node_logs.hpp"
 
 namespace faultline::maelstrom {
 namespace {

@@ -5,7 +5,7 @@ import re
 
 from as_a_user import HAS_NAMESPACES, ROOT, AsAUser, needs_root
 
-NAMES = sorted(path.parent.name for path in ROOT.glob('adapters/catalogue/*/system.toml'))
+NAMES = sorted(path.parent.name for path in ROOT.glob('adapters/systems/catalogue/*/system.toml'))
 MANUAL = (ROOT / 'docs/results/documented-anomalies.md').read_text()
 TRIES = 8  # The rarest row of the manual's table is found by every second run.
 
@@ -20,12 +20,12 @@ class Catalogue(AsAUser):
         self.assertEqual(list(listed), ['raft', 'etcd', 'redis', 'maelstrom', *NAMES])
         for name in NAMES:
             self.assertTrue(listed[name]['about'], name)
-            self.assertEqual(bool(listed[name]['actions']), '[actions' in (ROOT / f'adapters/catalogue/{name}/system.toml').read_text(), name)
+            self.assertEqual(bool(listed[name]['actions']), '[actions' in (ROOT / f'adapters/systems/catalogue/{name}/system.toml').read_text(), name)
             self.assertTrue(all(parameter['about'] for parameter in listed[name]['parameters']), name)
             self.assertEqual(listed[name]['installed'], not listed[name]['remedy'])
         self.expect('faultline targets postgres', 0, r'append \(serializable\).*isolation=serializable \(or repeatable-read')
         self.expect('faultline targets postgre', 64, "did you mean 'postgres'")
-        self.sh(f'faultline init mine --from postgres; diff -r mine {ROOT}/adapters/catalogue/postgres')
+        self.sh(f'faultline init mine --from postgres; diff -r mine {ROOT}/adapters/systems/catalogue/postgres')
         self.expect('faultline init mine --from postgres', 64, 'nothing was written')
         self.expect('faultline run --target postgres --nodes 5', 64, 'postgres supports these cluster sizes: 1, 2, 3')
 

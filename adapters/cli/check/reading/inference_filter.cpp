@@ -3,7 +3,7 @@
 #include <memory>
 #include <optional>
 
-#include "adapters/model/process.hpp"
+#include "adapters/app/model/process.hpp"
 
 namespace faultline::cli {
 namespace {

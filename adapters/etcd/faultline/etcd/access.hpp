@@ -11,7 +11,7 @@
 
 #include <faultline/live/running_target.hpp>
 
-#include "adapters/http/server.hpp"
+#include "adapters/live/http/server.hpp"
 
 namespace faultline::etcd {
 

@@ -37,7 +37,7 @@
 #include <faultline/result.hpp>
 #include <faultline/workload.hpp>
 
-#include "adapters/http/reply.hpp"
+#include "adapters/live/http/reply.hpp"
 
 namespace faultline::etcd {
 

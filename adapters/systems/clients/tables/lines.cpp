@@ -1,6 +1,6 @@
 // A client that is a table of text lines over TCP.
 
-#include "adapters/http/connection.hpp"
+#include "adapters/live/http/connection.hpp"
 #include "adapters/live/secrets/masking.hpp"
 #include "clients/channel.hpp"
 #include "replies.hpp"

@@ -1,6 +1,6 @@
 // A client that is a table of HTTP requests.
 
-#include "adapters/http/connection.hpp"
+#include "adapters/live/http/connection.hpp"
 #include "adapters/live/secrets/masking.hpp"
 #include "clients/channel.hpp"
 #include "replies.hpp"

@@ -1,4 +1,4 @@
-// The messages of etcd-io/raft (raftpb/raft.proto), as etcd's rafthttp and adapters/examples/etcd-raft frame them.
+// The messages of etcd-io/raft (raftpb/raft.proto), as etcd's rafthttp and adapters/systems/examples/etcd-raft frame them.
 #include <zlib.h>
 
 #include <array>

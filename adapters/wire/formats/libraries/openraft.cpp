@@ -1,4 +1,4 @@
-// The requests of openraft 0.9 as adapters/examples/openraft sends them: lines of JSON, answered in order.
+// The requests of openraft 0.9 as adapters/systems/examples/openraft sends them: lines of JSON, answered in order.
 //
 // openraft may elect several leaders in a term, and orders them by their node ids. So what Raft calls a term is the
 // pair of both, and it is reported as one number: term 3 of node 2 is 3002. The log begins at index 0.
