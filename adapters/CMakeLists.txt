@@ -1,4 +1,4 @@
-foreach(room platform app/model app/runner/results sim sim/protocols etcd/codec raft/core raft/storage raft/kv raft/host raft/gateway raft/sim)
+foreach(room platform app/options app/model app/runner/results sim sim/protocols etcd/codec raft/core raft/storage raft/kv raft/host raft/gateway raft/sim)
   add_subdirectory(${room})
 endforeach()
 if(FAULTLINE_PARTS STREQUAL "portable")

@@ -1,15 +1,9 @@
 # What judging a file needs. Of the targets it knows the facts alone.
-faultline_room(cli_check EXPORTED LIGHT SANITIZED SOURCES_FROM . options options/parsing check check/reading
-               DEPENDS history checker workloads nemesis reports runner_results
+faultline_room(cli_check EXPORTED LIGHT SANITIZED SOURCES_FROM . check check/reading
+               DEPENDS history checker workloads nemesis options reports runner_results
                PRIVATE fmt::fmt tomlplusplus::tomlplusplus
                        $<BUILD_INTERFACE:nlohmann_json::nlohmann_json> $<BUILD_INTERFACE:Boost::headers>)
-target_include_directories(faultline_cli_check PRIVATE ../live ${CMAKE_CURRENT_BINARY_DIR}/generated)
-
-# The names of the catalogue's systems are choices of --target.
-file(GLOB catalogue CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}/adapters/systems/catalogue ../systems/catalogue/*/system.toml)
-list(TRANSFORM catalogue REPLACE "/.*" "")
-list(JOIN catalogue "|" catalogue)
-file(CONFIGURE OUTPUT generated/catalogue_names.inc CONTENT "\"@catalogue@\"\n" @ONLY)
+target_include_directories(faultline_cli_check PRIVATE ../live)
 
 # The simulator with its verbs, for any target.
 faultline_room(sim EXPORTED WAITS SOURCES_FROM sim shrink DEPENDS cli_check simulator PRIVATE fmt::fmt $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)

@@ -10,9 +10,9 @@
 #include <optional>
 #include <string>
 
+#include "adapters/app/options/settings.hpp"
 #include "adapters/app/runner/results/run_directory.hpp"
 #include "console.hpp"
-#include "options/settings.hpp"
 
 namespace faultline::cli {
 

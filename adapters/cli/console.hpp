@@ -11,9 +11,9 @@
 
 #include <faultline/report.hpp>
 
+#include "adapters/app/options/settings.hpp"
 #include "adapters/platform/progress.hpp"
 #include "adapters/platform/system.hpp"
-#include "options/settings.hpp"
 
 namespace faultline::cli {
 

@@ -10,11 +10,11 @@
 #include <cstdlib>
 #include <exception>
 
+#include "adapters/app/options/command_line.hpp"
+#include "adapters/app/options/suggestions.hpp"
+#include "adapters/app/options/units.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "commands.hpp"
-#include "options/parsing/command_line.hpp"
-#include "options/parsing/suggestions.hpp"
-#include "options/units.hpp"
 #include "quick_build.hpp"
 
 namespace faultline::cli {

@@ -1,5 +1,4 @@
-# Of the command line it uses the table of options; see ledger/run_options.hpp.
-faultline_room(campaign WAITS SOURCES_FROM . ledger ledger/goals ledger/marks pictures hunt suite suite/compare suite/order DEPENDS cli_check platform_process live
+faultline_room(campaign WAITS SOURCES_FROM . ledger ledger/goals ledger/marks pictures hunt suite suite/compare suite/order DEPENDS options reports platform_process live
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
 
 # `known = "etcd"` must mean the same to `merge`, which has only the campaign's file.

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "adapters/app/campaign/hunt/hunt_engine.hpp"
+#include "adapters/app/options/units.hpp"
 #include "adapters/app/runner/episodes/playing.hpp"
 #include "adapters/app/runner/sampling.hpp"
 #include "adapters/live/deterministic/kernel.hpp"
@@ -14,7 +15,6 @@
 #include "check/judge.hpp"
 #include "commands.hpp"
 #include "known_option.hpp"
-#include "options/units.hpp"
 #include "preparation.hpp"
 #include "print.hpp"
 #include "regressions.hpp"

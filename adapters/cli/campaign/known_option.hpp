@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "adapters/app/campaign/ledger/matrix.hpp"
-#include "options/settings.hpp"
+#include "adapters/app/options/settings.hpp"
 
 namespace faultline::cli {
 

@@ -13,14 +13,14 @@
 #include <set>
 #include <span>
 
+#include "adapters/app/options/catalogue.hpp"
+#include "adapters/app/options/password.hpp"
 #include "adapters/app/runner/deployment/faults/host_survey.hpp"
 #include "adapters/app/runner/run_plan.hpp"
 #include "adapters/app/runner/schedule_file.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
 #include "history/base/phrases.hpp"
-#include "options/catalogue.hpp"
-#include "options/password.hpp"
 #include "run/configure.hpp"
 #include "sim/simulated.hpp"
 #include "targets/targets.hpp"

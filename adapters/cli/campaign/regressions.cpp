@@ -1,10 +1,10 @@
 #include "regressions.hpp"
 
 #include "adapters/app/campaign/hunt/hunt_directory.hpp"
+#include "adapters/app/options/inheritance.hpp"
 #include "adapters/app/triage/finding_file.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
-#include "options/inheritance.hpp"
 #include "reproduce/conversion.hpp"
 
 namespace faultline::cli {

@@ -8,9 +8,9 @@
 #include <filesystem>
 
 #include "adapters/app/model/command.hpp"
+#include "adapters/app/options/inheritance.hpp"
 #include "check/model_option.hpp"
 #include "history/base/phrases.hpp"
-#include "options/inheritance.hpp"
 #include "targets/targets.hpp"
 #include "workloads/data/padding.hpp"
 

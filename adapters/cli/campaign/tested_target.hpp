@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "adapters/app/campaign/ledger/matrix.hpp"
+#include "adapters/app/options/settings.hpp"
 #include "adapters/app/runner/run_config.hpp"
-#include "options/settings.hpp"
 
 namespace faultline::cli {
 

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "adapters/app/options/units.hpp"
 #include "adapters/platform/memory_left.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "checker/hinges.hpp"
@@ -15,7 +16,6 @@
 #include "history/recording/inferences.hpp"
 #include "judge.hpp"
 #include "model_option.hpp"
-#include "options/units.hpp"
 #include "reading/guesses.hpp"
 #include "reading/misreading.hpp"
 #include "reading/nil_reads.hpp"

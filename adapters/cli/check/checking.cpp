@@ -10,6 +10,7 @@
 
 #include <faultline/consistency.hpp>
 #include "adapters/app/model/command.hpp"
+#include "adapters/app/options/units.hpp"
 #include "adapters/platform/memory_left.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "checker/cumulative/cumulative.hpp"
@@ -21,7 +22,6 @@
 #include "initial_by_key.hpp"
 #include "judge.hpp"
 #include "model_option.hpp"
-#include "options/units.hpp"
 #include "reading/guesses.hpp"
 #include "reading/inference_filter.hpp"
 #include "store_directory.hpp"

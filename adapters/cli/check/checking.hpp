@@ -7,11 +7,11 @@
 #include <string>
 #include <vector>
 
+#include "adapters/app/options/settings.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "console.hpp"
 #include "history/mapping/layout.hpp"
 #include "judge.hpp"
-#include "options/settings.hpp"
 
 namespace faultline::cli {
 

@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "options/settings.hpp"
+#include "adapters/app/options/settings.hpp"
 
 namespace faultline::cli {
 

@@ -9,8 +9,8 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "adapters/app/options/units.hpp"
 #include "adapters/platform/spelling.hpp"
-#include "options/units.hpp"
 
 extern char** environ;
 

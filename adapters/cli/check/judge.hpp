@@ -9,11 +9,11 @@
 #include <optional>
 #include <string>
 
+#include "adapters/app/options/settings.hpp"
 #include "adapters/app/runner/results/judge.hpp"
 #include "adapters/app/runner/results/run_files.hpp"
 #include "adapters/platform/system.hpp"
 #include "console.hpp"
-#include "options/settings.hpp"
 
 namespace faultline::cli {
 

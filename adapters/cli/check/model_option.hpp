@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <string>
 
-#include "options/settings.hpp"
+#include "adapters/app/options/settings.hpp"
 
 namespace faultline::cli {
 

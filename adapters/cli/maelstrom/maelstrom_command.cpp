@@ -8,9 +8,9 @@
 #include <charconv>
 #include <fstream>
 
+#include "adapters/app/options/units.hpp"
 #include "adapters/live/message_log.hpp"
 #include "adapters/maelstrom/options.hpp"
-#include "options/units.hpp"
 
 namespace faultline::cli {
 namespace {

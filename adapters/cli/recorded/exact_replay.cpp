@@ -4,10 +4,10 @@
 
 #include <fmt/format.h>
 
+#include "adapters/app/options/units.hpp"
 #include "adapters/live/deterministic/guest.hpp"
 #include "adapters/live/deterministic/kernel.hpp"
 #include "adapters/platform/read_file.hpp"
-#include "options/units.hpp"
 
 namespace faultline::cli {
 namespace {

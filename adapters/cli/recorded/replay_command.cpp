@@ -9,13 +9,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "adapters/app/options/units.hpp"
 #include "adapters/app/runner/schedule_file.hpp"
 #include "adapters/app/triage/replay.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "check/judge.hpp"
 #include "commands.hpp"
 #include "exact_replay.hpp"
-#include "options/units.hpp"
 #include "reproduce/confirm.hpp"
 #include "reproduce/conversion.hpp"
 #include "reproduce/tested_system.hpp"

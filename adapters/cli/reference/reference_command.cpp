@@ -11,6 +11,7 @@
 #include <map>
 
 #include "adapters/app/campaign/ledger/keys.hpp"
+#include "adapters/app/options/units.hpp"
 #include "adapters/systems/description/keys.hpp"
 #include "commands.hpp"
 #include "environment.hpp"
@@ -20,7 +21,6 @@
 #include "markdown.hpp"
 #include "nemesis/suite/catalogue.hpp"
 #include "nemesis/walks/vocabulary.hpp"
-#include "options/units.hpp"
 #include "schedules_page.hpp"
 #include "workloads/maelstrom/workloads.hpp"
 

@@ -8,13 +8,13 @@
 
 #include <set>
 
+#include "adapters/app/options/units.hpp"
 #include "adapters/app/triage/confirmation.hpp"
 #include "adapters/app/triage/finding_file.hpp"
 #include "adapters/live/deterministic/kernel.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "commands.hpp"
 #include "conversion.hpp"
-#include "options/units.hpp"
 #include "reports/words.hpp"
 #include "tested_system.hpp"
 

@@ -1,8 +1,8 @@
 // Converts between the settings of `run` and the typed options on which adapters/app/triage works.
 #pragma once
 
+#include "adapters/app/options/settings.hpp"
 #include "adapters/app/triage/recorded_options.hpp"
-#include "options/settings.hpp"
 
 namespace faultline::cli {
 

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "adapters/app/options/units.hpp"
 #include "adapters/app/runner/schedule_file.hpp"
 #include "adapters/app/triage/finding_file.hpp"
 #include "adapters/app/triage/live_shrinker.hpp"
@@ -13,7 +14,6 @@
 #include "adapters/platform/spelling.hpp"
 #include "commands.hpp"
 #include "conversion.hpp"
-#include "options/units.hpp"
 #include "recorded/exact_replay.hpp"
 #include "reports/words.hpp"
 #include "run/deployment_options.hpp"

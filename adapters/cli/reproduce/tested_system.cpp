@@ -4,10 +4,10 @@
 
 #include <fmt/format.h>
 
+#include "adapters/app/options/units.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "conversion.hpp"
-#include "options/units.hpp"
 #include "run/deployment_options.hpp"
 
 namespace faultline::cli {

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "adapters/app/options/units.hpp"
 #include "adapters/app/runner/refusals.hpp"
 #include "adapters/app/runner/schedule_file.hpp"
 #include "check/judge.hpp"
@@ -11,7 +12,6 @@
 #include "deployment_options.hpp"
 #include "guest_options.hpp"
 #include "mvcc_options.hpp"
-#include "options/units.hpp"
 #include "preset_options.hpp"
 #include "program_options.hpp"
 #include "targets/access.hpp"

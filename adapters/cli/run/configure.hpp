@@ -1,9 +1,9 @@
 // From the settings of `run` to a RunConfig: the one place where options, description and inventory are resolved.
 #pragma once
 
+#include "adapters/app/options/settings.hpp"
 #include "adapters/app/runner/run_config.hpp"
 #include "console.hpp"
-#include "options/settings.hpp"
 
 namespace faultline::cli {
 

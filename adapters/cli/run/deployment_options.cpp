@@ -4,6 +4,8 @@
 
 #include <faultline/live/leftovers.hpp>
 
+#include "adapters/app/options/shipped.hpp"
+#include "adapters/app/options/units.hpp"
 #include "adapters/app/runner/deployment/commands/shell.hpp"
 #include "adapters/app/runner/deployment/faults/fault_plan.hpp"
 #include "adapters/app/runner/deployment/faults/host_survey.hpp"
@@ -11,8 +13,6 @@
 #include "adapters/live/secrets/secret_search.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "history/base/sha256.hpp"
-#include "options/shipped.hpp"
-#include "options/units.hpp"
 #include "targets/inventory.hpp"
 #include "targets/targets.hpp"
 

@@ -7,8 +7,8 @@
 
 #include <vector>
 
+#include "adapters/app/options/settings.hpp"
 #include "adapters/app/runner/run_config.hpp"
-#include "options/settings.hpp"
 
 namespace faultline::cli {
 

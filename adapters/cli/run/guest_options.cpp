@@ -4,10 +4,10 @@
 
 #include <fmt/format.h>
 
+#include "adapters/app/options/units.hpp"
 #include "adapters/app/runner/run_plan.hpp"
 #include "adapters/app/runner/schedule_file.hpp"
 #include "adapters/platform/process/process.hpp"
-#include "options/units.hpp"
 
 namespace faultline::cli {
 namespace {

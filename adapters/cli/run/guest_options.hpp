@@ -1,8 +1,8 @@
 // --deterministic: what the guest gets of a run.
 #pragma once
 
+#include "adapters/app/options/settings.hpp"
 #include "adapters/app/runner/run_config.hpp"
-#include "options/settings.hpp"
 
 namespace faultline::cli {
 

@@ -1,6 +1,6 @@
 #include "mvcc_options.hpp"
 
-#include "options/units.hpp"
+#include "adapters/app/options/units.hpp"
 
 namespace faultline::cli {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <faultline/mvcc_settings.hpp>
 
-#include "options/settings.hpp"
+#include "adapters/app/options/settings.hpp"
 
 namespace faultline::cli {
 

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "adapters/app/options/units.hpp"
 #include "adapters/app/runner/refusals.hpp"
 #include "adapters/app/runner/sampling.hpp"
 #include "adapters/app/runner/schedule_file.hpp"
@@ -14,7 +15,6 @@
 #include "history/base/amounts.hpp"
 #include "nemesis/episodes/sampler.hpp"
 #include "nemesis/episodes/words.hpp"
-#include "options/units.hpp"
 #include "targets/targets.hpp"
 
 namespace faultline::cli {

@@ -1,10 +1,10 @@
 // The options of a run with --preset: what its seed samples, and which faults it may choose from.
 #pragma once
 
+#include "adapters/app/options/settings.hpp"
 #include "adapters/app/runner/run_config.hpp"
 #include "console.hpp"
 #include "nemesis/episodes/experience.hpp"
-#include "options/settings.hpp"
 
 namespace faultline::cli {
 

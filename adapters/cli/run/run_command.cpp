@@ -7,6 +7,7 @@
 
 #include <faultline/formats.hpp>
 
+#include "adapters/app/options/units.hpp"
 #include "adapters/app/runner/runner.hpp"
 #include "adapters/app/runner/schedule_file.hpp"
 #include "check/judge.hpp"
@@ -14,7 +15,6 @@
 #include "configure.hpp"
 #include "deployment_options.hpp"
 #include "disk_mechanism.hpp"
-#include "options/units.hpp"
 #include "preset_options.hpp"
 #include "suite_offer.hpp"
 #include "targets/inventory.hpp"

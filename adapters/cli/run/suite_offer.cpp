@@ -4,10 +4,10 @@
 
 #include <fmt/format.h>
 
+#include "adapters/app/options/inheritance.hpp"
 #include "adapters/app/runner/sampling.hpp"
 #include "history/base/phrases.hpp"
 #include "nemesis/walks/walk.hpp"
-#include "options/inheritance.hpp"
 #include "run/preset_options.hpp"
 #include "targets/targets.hpp"
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "adapters/app/campaign/suite/enumeration.hpp"
+#include "adapters/app/options/settings.hpp"
 #include "adapters/app/runner/run_config.hpp"
-#include "options/settings.hpp"
 
 namespace faultline::cli {
 

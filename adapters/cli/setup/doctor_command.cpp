@@ -14,12 +14,12 @@
 
 #include <algorithm>
 
+#include "adapters/app/options/catalogue.hpp"
+#include "adapters/app/options/units.hpp"
 #include "adapters/live/deterministic/guest.hpp"
 #include "adapters/live/deterministic/kernel.hpp"
 #include "adapters/platform/system.hpp"
 #include "commands.hpp"
-#include "options/catalogue.hpp"
-#include "options/units.hpp"
 #include "targets/access.hpp"
 #include "targets/targets.hpp"
 

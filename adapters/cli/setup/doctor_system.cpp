@@ -9,6 +9,8 @@
 #include <thread>
 
 #include "adapters/app/model/process.hpp"
+#include "adapters/app/options/choices.hpp"
+#include "adapters/app/options/units.hpp"
 #include "adapters/app/runner/episodes/message_reading.hpp"
 #include "adapters/app/runner/refusals.hpp"
 #include "adapters/app/runner/targets.hpp"
@@ -16,8 +18,6 @@
 #include "adapters/platform/spelling.hpp"
 #include "commands.hpp"
 #include "doctor_messages.hpp"
-#include "options/choices.hpp"
-#include "options/units.hpp"
 #include "run/configure.hpp"
 #include "suite_hint.hpp"
 #include "targets/described.hpp"

@@ -7,11 +7,11 @@
 
 #include <algorithm>
 
+#include "adapters/app/options/shipped.hpp"
+#include "adapters/app/options/units.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "commands.hpp"
-#include "options/shipped.hpp"
-#include "options/units.hpp"
 #include "suite_hint.hpp"
 
 namespace faultline::cli {

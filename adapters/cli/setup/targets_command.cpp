@@ -5,10 +5,10 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
+#include "adapters/app/options/catalogue.hpp"
+#include "adapters/app/options/shipped.hpp"
+#include "adapters/app/options/units.hpp"
 #include "commands.hpp"
-#include "options/catalogue.hpp"
-#include "options/shipped.hpp"
-#include "options/units.hpp"
 
 namespace faultline::cli {
 namespace {

@@ -7,6 +7,7 @@
 
 #include <filesystem>
 
+#include "adapters/app/options/units.hpp"
 #include "adapters/app/runner/results/run_directory.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "check/checking.hpp"
@@ -16,7 +17,6 @@
 #include "check/reading/misreading.hpp"
 #include "check/store_directory.hpp"
 #include "commands.hpp"
-#include "options/units.hpp"
 #include "reports/properties/program_properties.hpp"
 
 #include <faultline/workload.hpp>

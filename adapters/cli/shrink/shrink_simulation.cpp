@@ -8,11 +8,11 @@
 #include <algorithm>
 #include <thread>
 
+#include "adapters/app/options/units.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "check/judge.hpp"
 #include "commands.hpp"
-#include "options/units.hpp"
 #include "sim/simulated.hpp"
 
 namespace faultline::cli {

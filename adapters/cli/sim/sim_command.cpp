@@ -11,10 +11,10 @@
 
 #include <charconv>
 
+#include "adapters/app/options/units.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "check/judge.hpp"
 #include "commands.hpp"
-#include "options/units.hpp"
 #include "seeds.hpp"
 #include "simulated.hpp"
 

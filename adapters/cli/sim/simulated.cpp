@@ -9,9 +9,9 @@
 
 #include <algorithm>
 
+#include "adapters/app/options/units.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "check/judge.hpp"
-#include "options/units.hpp"
 
 namespace faultline::cli {
 

@@ -7,9 +7,9 @@
 
 #include <string>
 
+#include "adapters/app/options/settings.hpp"
 #include "adapters/app/runner/results/run_directory.hpp"
 #include "console.hpp"
-#include "options/settings.hpp"
 #include "scenario.hpp"
 
 namespace faultline::cli {

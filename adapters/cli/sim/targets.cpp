@@ -4,7 +4,7 @@
 
 #include <faultline/text.hpp>
 
-#include "options/choices.hpp"
+#include "adapters/app/options/choices.hpp"
 
 namespace faultline::cli {
 namespace {

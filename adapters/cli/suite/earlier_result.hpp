@@ -4,7 +4,7 @@
 #include <filesystem>
 
 #include "adapters/app/campaign/suite/compare/failed_cases.hpp"
-#include "options/settings.hpp"
+#include "adapters/app/options/settings.hpp"
 
 namespace faultline::cli {
 

@@ -10,9 +10,9 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "adapters/app/options/password.hpp"
 #include "adapters/live/secrets/secrets.hpp"
 #include "adapters/platform/read_file.hpp"
-#include "options/password.hpp"
 
 namespace faultline::cli {
 

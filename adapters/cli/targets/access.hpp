@@ -7,7 +7,7 @@
 #include <faultline/live/target_row.hpp>
 #include <faultline/result.hpp>
 
-#include "options/settings.hpp"
+#include "adapters/app/options/settings.hpp"
 
 namespace faultline::cli {
 

@@ -10,8 +10,8 @@
 
 #include <algorithm>
 
+#include "adapters/app/options/units.hpp"
 #include "next_versions.hpp"
-#include "options/units.hpp"
 #include "workloads/proposed.hpp"
 
 namespace faultline::cli {

@@ -1,9 +1,9 @@
 #include <unistd.h>
 #include <iostream>
 
+#include "adapters/app/options/units.hpp"
 #include "commands.hpp"
 #include "inventory.hpp"
-#include "options/units.hpp"
 
 namespace faultline::cli {
 

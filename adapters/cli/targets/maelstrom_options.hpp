@@ -1,8 +1,8 @@
 // The defaults and the limits of `--target maelstrom`.
 #pragma once
 
+#include "adapters/app/options/settings.hpp"
 #include "adapters/app/runner/run_config.hpp"
-#include "options/settings.hpp"
 
 namespace faultline::cli {
 

@@ -10,11 +10,11 @@
 #include <algorithm>
 
 #include "access.hpp"
+#include "adapters/app/options/catalogue.hpp"
+#include "adapters/app/options/choices.hpp"
+#include "adapters/app/options/units.hpp"
 #include "described.hpp"
 #include "maelstrom_options.hpp"
-#include "options/catalogue.hpp"
-#include "options/choices.hpp"
-#include "options/units.hpp"
 #include "workloads/proposed.hpp"
 
 namespace faultline::cli {

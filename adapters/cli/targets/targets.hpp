@@ -10,8 +10,8 @@
 #include <faultline/result.hpp>
 #include <faultline/schedule.hpp>
 
+#include "adapters/app/options/settings.hpp"
 #include "described.hpp"
-#include "options/settings.hpp"
 
 namespace faultline::cli {
 

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "adapters/app/campaign/ledger/matrix.hpp"
-#include "adapters/cli/options/parsing/suggestions.hpp"
-#include "adapters/cli/options/parsing/synonyms.hpp"
-#include "adapters/cli/options/settings.hpp"
+#include "adapters/app/options/settings.hpp"
+#include "adapters/app/options/suggestions.hpp"
+#include "adapters/app/options/synonyms.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::cli {

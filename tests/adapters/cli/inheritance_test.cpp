@@ -1,5 +1,5 @@
 // What hunts, suites and campaigns accept and pass on follows from the roles in the table of options.
-#include "adapters/cli/options/inheritance.hpp"
+#include "adapters/app/options/inheritance.hpp"
 
 #include <gtest/gtest.h>
 
@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "adapters/app/campaign/hunt/planner.hpp"
+#include "adapters/app/options/settings.hpp"
 #include "adapters/cli/campaign/tested_target.hpp"
-#include "adapters/cli/options/settings.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::cli {

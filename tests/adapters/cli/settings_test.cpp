@@ -1,5 +1,5 @@
-#include "adapters/cli/options/settings.hpp"
-#include "adapters/cli/options/units.hpp"
+#include "adapters/app/options/settings.hpp"
+#include "adapters/app/options/units.hpp"
 
 #include <gtest/gtest.h>
 

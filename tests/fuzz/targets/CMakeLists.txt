@@ -25,9 +25,9 @@ add_library(faultline_fuzz_readers STATIC ../exercise.cpp ../readers.cpp ../cert
   ${root}/checker/proof/certificate.cpp ${root}/checker/proof/digest.cpp ${root}/checker/verdict.cpp ${root}/checker/txn/levels.cpp
   ${root}/nemesis/schedule.cpp ${root}/nemesis/fault.cpp ${root}/nemesis/grudge.cpp ${root}/nemesis/resolve.cpp ${root}/nemesis/drawing/packages.cpp
   ${root}/nemesis/drawing/draw.cpp ${root}/nemesis/kinds.cpp ${root}/nemesis/parameters.cpp
-  ${root}/adapters/cli/options/settings.cpp ${root}/adapters/cli/options/password.cpp ${root}/adapters/platform/read_file.cpp ${root}/adapters/platform/spelling.cpp ${root}/adapters/cli/options/options.cpp ${root}/adapters/cli/options/units.cpp
-  ${root}/adapters/cli/options/option_tables.cpp ${root}/adapters/cli/options/option_values.cpp
-  ${root}/adapters/cli/options/parsing/command_line.cpp ${root}/adapters/cli/options/parsing/suggestions.cpp)
+  ${root}/adapters/app/options/settings.cpp ${root}/adapters/app/options/password.cpp ${root}/adapters/platform/read_file.cpp ${root}/adapters/platform/spelling.cpp ${root}/adapters/app/options/options.cpp ${root}/adapters/app/options/units.cpp
+  ${root}/adapters/app/options/option_tables.cpp ${root}/adapters/app/options/option_values.cpp
+  ${root}/adapters/app/options/command_line.cpp ${root}/adapters/app/options/suggestions.cpp)
 target_include_directories(faultline_fuzz_readers PUBLIC ${root} ${root}/checker ${root}/workloads ${root}/nemesis
                            ${root}/adapters/cli ${root}/adapters/live ..)
 target_link_libraries(faultline_fuzz_readers PUBLIC faultline::history fmt::fmt nlohmann_json::nlohmann_json

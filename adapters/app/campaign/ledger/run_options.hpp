@@ -2,12 +2,12 @@
 // command. These are tables and conversions of text, and no parsed settings.
 #pragma once
 
-#include "adapters/cli/options/catalogue.hpp"
-#include "adapters/cli/options/inheritance.hpp"
-#include "adapters/cli/options/options.hpp"
-#include "adapters/cli/options/parsing/suggestions.hpp"
-#include "adapters/cli/options/shipped.hpp"
-#include "adapters/cli/options/units.hpp"
+#include "adapters/app/options/catalogue.hpp"
+#include "adapters/app/options/inheritance.hpp"
+#include "adapters/app/options/options.hpp"
+#include "adapters/app/options/shipped.hpp"
+#include "adapters/app/options/suggestions.hpp"
+#include "adapters/app/options/units.hpp"
 
 namespace faultline::campaign {
 

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "adapters/cli/options/options.hpp"
+#include "adapters/app/options/options.hpp"
 
 namespace faultline::cli {
 

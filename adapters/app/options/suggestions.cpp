@@ -10,7 +10,7 @@
 #include <filesystem>
 #include <vector>
 
-#include "adapters/cli/options/units.hpp"
+#include "adapters/app/options/units.hpp"
 #include "synonyms.hpp"
 
 namespace faultline::cli {

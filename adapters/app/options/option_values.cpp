@@ -14,7 +14,7 @@
 
 #include "choices.hpp"
 #include "options.hpp"
-#include "parsing/suggestions.hpp"
+#include "suggestions.hpp"
 #include "units.hpp"
 
 namespace faultline::cli {

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "adapters/cli/options/options.hpp"
+#include "adapters/app/options/options.hpp"
 
 namespace faultline::cli {
 

@@ -15,10 +15,10 @@
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/toml_text.hpp"
-#include "parsing/command_line.hpp"
-#include "parsing/suggestions.hpp"
+#include "command_line.hpp"
 #include "password.hpp"
 #include "shipped.hpp"
+#include "suggestions.hpp"
 #include "units.hpp"
 
 namespace faultline::cli {
