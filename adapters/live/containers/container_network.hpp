@@ -6,7 +6,7 @@
 
 #include <mutex>
 
-#include "adapters/live/network/filtered_network.hpp"
+#include "adapters/live/partition/filtered_network.hpp"
 #include "history/base/descriptor.hpp"
 #include "runtime.hpp"
 

@@ -27,7 +27,7 @@
 #include "local/spawn.hpp"
 #include "mounts.hpp"
 #include "namespaces.hpp"
-#include "network/packets/packet_filter.hpp"
+#include "partition/packet_filter.hpp"
 
 namespace faultline::live {
 

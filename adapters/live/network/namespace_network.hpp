@@ -9,9 +9,9 @@
 
 #include <faultline/live/leftovers.hpp>
 
-#include "filtered_network.hpp"
 #include "network/packets/datagram_gate.hpp"
 #include "network/proxy/proxy.hpp"
+#include "partition/filtered_network.hpp"
 
 namespace faultline::live {
 

@@ -9,9 +9,9 @@
 
 #include "adapters/live/agent/wire/traffic_json.hpp"
 #include "adapters/live/local/ports.hpp"
-#include "adapters/live/network/cut_probe.hpp"
 #include "adapters/live/network/sounding.hpp"
 #include "adapters/live/network/traffic_counters.hpp"
+#include "adapters/live/partition/cut_probe.hpp"
 #include "client_ports.hpp"
 #include "machines.hpp"
 

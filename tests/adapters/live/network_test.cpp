@@ -6,8 +6,8 @@
 
 #include "adapters/live/leftovers/namespaces.hpp"
 #include "adapters/live/local/spawn.hpp"
-#include "adapters/live/network/packets/packet_filter.hpp"
 #include "adapters/live/network/proxy/proxy.hpp"
+#include "adapters/live/partition/packet_filter.hpp"
 #include "support.hpp"
 
 namespace faultline::live {

@@ -1,5 +1,5 @@
 // Which failures to open the netfilter socket leave the work to `nft`, and which are errors.
-#include "adapters/live/network/packets/nft_socket.hpp"
+#include "adapters/live/partition/nft_socket.hpp"
 
 #include <gtest/gtest.h>
 #include <sys/prctl.h>

@@ -24,8 +24,8 @@
 #include <string>
 #include <vector>
 
-#include "adapters/live/network/packets/packet_filter.hpp"
 #include "adapters/live/network/packets/packet_queue.hpp"
+#include "adapters/live/partition/packet_filter.hpp"
 #include "echo.hpp"
 #include "met_events.hpp"
 

@@ -11,7 +11,7 @@
 #include <cstring>
 
 #include "local/spawn.hpp"
-#include "network/cut_probe.hpp"
+#include "partition/cut_probe.hpp"
 
 namespace faultline::live {
 namespace {

@@ -27,7 +27,7 @@
 #include <faultline/result.hpp>
 
 #include "network/frame_tap.hpp"
-#include "packet_filter.hpp"
+#include "partition/packet_filter.hpp"
 
 namespace faultline::live {
 

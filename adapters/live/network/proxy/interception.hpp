@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "history/base/descriptor.hpp"
-#include "network/packets/packet_filter.hpp"
+#include "partition/packet_filter.hpp"
 
 namespace faultline::live {
 

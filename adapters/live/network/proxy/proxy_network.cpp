@@ -10,9 +10,9 @@
 #include <cerrno>
 #include <thread>
 
-#include "network/cut_probe.hpp"
 #include "network/sounding.hpp"
 #include "network/traffic_counters.hpp"
+#include "partition/cut_probe.hpp"
 
 namespace faultline::live {
 namespace {

@@ -10,7 +10,7 @@
 #include <cerrno>
 
 #include "local/spawn.hpp"
-#include "netlink.hpp"
+#include "network/packets/netlink.hpp"
 
 namespace faultline::live {
 namespace nft {

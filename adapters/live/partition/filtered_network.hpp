@@ -8,9 +8,9 @@
 
 #include <faultline/live/network.hpp>
 
-#include "network/packets/packet_filter.hpp"
 #include "network/packets/packet_netem.hpp"
 #include "network/packets/packet_queue.hpp"
+#include "packet_filter.hpp"
 
 namespace faultline::live {
 

@@ -11,8 +11,8 @@
 #include "cut_probe.hpp"
 #include "history/base/descriptor.hpp"
 #include "local/spawn.hpp"
-#include "sounding.hpp"
-#include "traffic_counters.hpp"
+#include "network/sounding.hpp"
+#include "network/traffic_counters.hpp"
 
 namespace faultline::live {
 namespace {
