@@ -1,6 +1,6 @@
 find_package(fmt REQUIRED)
 find_package(ZLIB REQUIRED)
-faultline_room(reports EXPORTED LIGHT SOURCES_FROM . run causes text html run_page pictures steps page_data campaign properties situations suite stored
+faultline_room(reports EXPORTED LIGHT SOURCES_FROM . run causes text html run_page pictures steps page_data campaign properties suite stored
                DEPENDS checker PRIVATE fmt::fmt ZLIB::ZLIB)
 
 # The built shell is part of the tree, so that no build needs node; see web/README.md for how it is made.

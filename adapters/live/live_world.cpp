@@ -25,7 +25,7 @@
 #include "history/base/descriptor.hpp"
 #include "nemesis_threads.hpp"
 #include "secrets/masking.hpp"
-#include "workloads/data/padding.hpp"
+#include "workloads/padding.hpp"
 
 namespace faultline::live {
 

@@ -1,4 +1,4 @@
-faultline_room(systems_clients ASIO LIGHT SANITIZED SOURCES_FROM clients clients/tables DEPENDS systems_description etcd PRIVATE fmt::fmt simdjson::simdjson)
+faultline_room(systems_clients ASIO LIGHT SANITIZED SOURCES_FROM clients DEPENDS systems_description etcd PRIVATE fmt::fmt simdjson::simdjson)
 faultline_room(systems_description WAITS SANITIZED SOURCES_FROM description DEPENDS live
                PRIVATE fmt::fmt tomlplusplus::tomlplusplus OpenSSL::Crypto)
 faultline_room(systems ASIO WAITS SOURCES_FROM . running started DEPENDS systems_clients PRIVATE fmt::fmt)

@@ -8,7 +8,7 @@
 #include <faultline/schedule.hpp>
 #include <faultline/text.hpp>
 
-#include "workloads/data/padding.hpp"
+#include "workloads/padding.hpp"
 #include "workloads/proposed.hpp"
 #include "workloads/service/requests.hpp"
 

@@ -10,7 +10,7 @@
 #include "finding_title.hpp"
 #include "history/base/phrases.hpp"
 #include "properties/property_list.hpp"
-#include "situations/target_situations.hpp"
+#include "target_situations.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {

@@ -13,7 +13,7 @@
 #include "html/frame.hpp"
 #include "html/html_checks.hpp"
 #include "html_overview.hpp"
-#include "situations/target_situations.hpp"
+#include "target_situations.hpp"
 #include "text/tested_programs.hpp"
 #include "words.hpp"
 

@@ -7,7 +7,7 @@
 
 #include "campaign_parts.hpp"
 #include "html/frame.hpp"
-#include "situations/target_situations.hpp"
+#include "target_situations.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {

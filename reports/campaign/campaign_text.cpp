@@ -12,7 +12,7 @@
 #include "finding_title.hpp"
 #include "history/base/phrases.hpp"
 #include "properties/property_list.hpp"
-#include "situations/target_situations.hpp"
+#include "target_situations.hpp"
 #include "text/annotation_lines.hpp"
 #include "text/escapes.hpp"
 #include "text/tested_programs.hpp"

@@ -15,7 +15,7 @@
 #include "html/frame.hpp"
 #include "html/html_account.hpp"
 #include "html/html_broken_rule.hpp"
-#include "situations/raft_situation_lines.hpp"
+#include "raft_situation_lines.hpp"
 #include "steps/finding_pictures.hpp"
 #include "suite_lines.hpp"
 #include "suite_report.hpp"

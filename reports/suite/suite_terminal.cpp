@@ -8,7 +8,7 @@
 #include "campaign/changes.hpp"
 #include "finding_title.hpp"
 #include "history/base/phrases.hpp"
-#include "situations/raft_situation_lines.hpp"
+#include "raft_situation_lines.hpp"
 #include "suite_lines.hpp"
 #include "text/escapes.hpp"
 #include "words.hpp"

@@ -10,7 +10,7 @@
 #include "finding_title.hpp"
 #include "history/base/phrases.hpp"
 #include "history/raft/raft_rules.hpp"
-#include "situations/raft_situation_lines.hpp"
+#include "raft_situation_lines.hpp"
 #include "suite_lines.hpp"
 #include "suite_report.hpp"
 #include "text/annotation_lines.hpp"

@@ -1,4 +1,4 @@
-#include "workloads/data/padding.hpp"
+#include "workloads/padding.hpp"
 
 #include <gtest/gtest.h>
 

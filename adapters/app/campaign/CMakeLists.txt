@@ -1,4 +1,4 @@
-faultline_room(campaign WAITS SOURCES_FROM . ledger ledger/goals ledger/marks pictures hunt suite suite/compare suite/order DEPENDS options reports platform_process live
+faultline_room(campaign WAITS SOURCES_FROM . ledger hunt suite suite/compare suite/order DEPENDS options reports platform_process live
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
 
 # `known = "etcd"` must mean the same to `merge`, which has only the campaign's file.

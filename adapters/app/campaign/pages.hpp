@@ -13,7 +13,7 @@
 #include "ledger/earlier.hpp"
 #include "ledger/matrix.hpp"
 #include "ledger/shard.hpp"
-#include "pictures/stored_pictures.hpp"
+#include "stored_pictures.hpp"
 
 namespace faultline::campaign {
 

@@ -21,9 +21,9 @@
 #include "history/base/phrases.hpp"
 #include "marks.hpp"
 #include "online_watch.hpp"
-#include "record/checks/run_properties.hpp"
 #include "record/node_logs.hpp"
 #include "record/probe_goals.hpp"
+#include "record/run_properties.hpp"
 #include "refusals.hpp"
 #include "targets.hpp"
 

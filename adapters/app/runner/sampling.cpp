@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "workloads/data/padding.hpp"
+#include "workloads/padding.hpp"
 #include "workloads/proposed.hpp"
 
 namespace faultline::runner {

@@ -12,7 +12,7 @@
 #include "check/model_option.hpp"
 #include "history/base/phrases.hpp"
 #include "targets/targets.hpp"
-#include "workloads/data/padding.hpp"
+#include "workloads/padding.hpp"
 
 namespace faultline::cli {
 namespace {

@@ -17,7 +17,7 @@
 #include "targets/access.hpp"
 #include "targets/maelstrom_options.hpp"
 #include "targets/targets.hpp"
-#include "workloads/data/padding.hpp"
+#include "workloads/padding.hpp"
 
 namespace faultline::cli {
 namespace {

@@ -12,8 +12,8 @@
 #include "adapters/etcd/codec/text.hpp"
 #include "description/pattern.hpp"
 #include "history/base/phrases.hpp"
-#include "workloads/data/padding.hpp"
 #include "workloads/maelstrom/logs.hpp"
+#include "workloads/padding.hpp"
 
 namespace faultline::systems {
 namespace {

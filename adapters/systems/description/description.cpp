@@ -18,7 +18,7 @@
 #include "parameters.hpp"
 #include "pattern.hpp"
 #include "run_tables.hpp"
-#include "workloads/data/padding.hpp"
+#include "workloads/padding.hpp"
 #include "workloads/proposed.hpp"
 
 namespace faultline::systems {

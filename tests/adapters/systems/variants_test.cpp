@@ -2,8 +2,8 @@
 
 #include <faultline/systems/record.hpp>
 
+#include "adapters/systems/clients/replies.hpp"
 #include "adapters/systems/clients/route.hpp"
-#include "adapters/systems/clients/tables/replies.hpp"
 #include "adapters/systems/description/pattern.hpp"
 
 namespace faultline::systems {

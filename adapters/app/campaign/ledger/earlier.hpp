@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "adapters/app/campaign/ledger/marks/marks.hpp"
+#include "adapters/app/campaign/ledger/marks.hpp"
 #include "reports/campaign/campaign_page.hpp"
 
 namespace faultline::campaign {

@@ -21,7 +21,7 @@
 #include <utility>
 #include <vector>
 
-#include "adapters/app/campaign/ledger/marks/marks.hpp"
+#include "adapters/app/campaign/ledger/marks.hpp"
 
 namespace faultline::campaign {
 

@@ -9,7 +9,7 @@
 
 #include <algorithm>
 
-#include "goals/goal_json.hpp"
+#include "goal_json.hpp"
 #include "history/raft/raft_rules.hpp"
 #include "run_options.hpp"
 

@@ -9,9 +9,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "goals/goal_json.hpp"
+#include "goal_json.hpp"
 #include "reports/finding_title.hpp"
-#include "reports/situations/target_situations.hpp"
+#include "reports/target_situations.hpp"
 #include "run_options.hpp"
 
 namespace faultline::campaign {

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "goals/goal_sums.hpp"
+#include "goal_sums.hpp"
 #include "matrix.hpp"
 #include "record.hpp"
 #include "shard.hpp"

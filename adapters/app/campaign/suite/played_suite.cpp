@@ -11,7 +11,7 @@
 #include "adapters/app/campaign/suite/compare/rechecks.hpp"
 #include "nemesis/fields.hpp"
 #include "reports/causes/broken_rules.hpp"
-#include "reports/situations/raft_situation_lines.hpp"
+#include "reports/raft_situation_lines.hpp"
 #include "stored_cases.hpp"
 
 namespace faultline::campaign {

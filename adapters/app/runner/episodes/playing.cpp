@@ -7,7 +7,7 @@
 #include "congestion.hpp"
 #include "nemesis/player/player.hpp"
 #include "sampling.hpp"
-#include "workloads/data/padding.hpp"
+#include "workloads/padding.hpp"
 
 namespace faultline::runner {
 namespace {

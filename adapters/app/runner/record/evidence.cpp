@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <array>
 
-#include "checks/run_figures.hpp"
 #include "fault_goals.hpp"
 #include "history/base/phrases.hpp"
+#include "run_figures.hpp"
 #include "run_info.hpp"
 
 namespace faultline::runner {

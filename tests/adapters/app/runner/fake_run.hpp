@@ -8,7 +8,7 @@
 #include <functional>
 
 #include "adapters/app/runner/episodes/playing.hpp"
-#include "adapters/app/runner/record/checks/run_properties.hpp"
+#include "adapters/app/runner/record/run_properties.hpp"
 #include "adapters/app/runner/run_plan.hpp"
 #include "fake_cluster.hpp"
 

@@ -8,8 +8,8 @@
 
 #include <gtest/gtest.h>
 
-#include "adapters/app/runner/record/checks/run_figures.hpp"
 #include "adapters/app/runner/record/evidence.hpp"
+#include "adapters/app/runner/record/run_figures.hpp"
 #include "fake_run.hpp"
 #include "tests/support/cases.hpp"
 

@@ -7,7 +7,7 @@
 
 #include <set>
 
-#include "adapters/app/runner/record/checks/run_properties.hpp"
+#include "adapters/app/runner/record/run_properties.hpp"
 #include "adapters/app/runner/run_plan.hpp"
 #include "fake_run.hpp"
 #include "nemesis/episodes/situations.hpp"

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "adapters/app/campaign/suite/walk_planner.hpp"
-#include "reports/situations/raft_situation_lines.hpp"
+#include "reports/raft_situation_lines.hpp"
 
 namespace faultline::campaign {
 namespace {

@@ -1,7 +1,7 @@
 // What had passed in the baseline, and has no result now. The baseline is a suite's, or the earlier nights. Pure.
 #pragma once
 
-#include "adapters/app/campaign/ledger/marks/marks.hpp"
+#include "adapters/app/campaign/ledger/marks.hpp"
 #include "adapters/app/campaign/suite/suite_cases.hpp"
 #include "reports/suite/suite_report.hpp"
 

@@ -5,7 +5,7 @@
 // finding of its last run is not accepted. A known bug that strikes now and then does not get that far.
 #pragma once
 
-#include "adapters/app/campaign/ledger/marks/marks.hpp"
+#include "adapters/app/campaign/ledger/marks.hpp"
 #include "adapters/app/campaign/ledger/tally.hpp"
 #include "adapters/app/campaign/suite/suite_cases.hpp"
 #include "reports/suite/suite_report.hpp"

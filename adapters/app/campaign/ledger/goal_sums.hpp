@@ -7,7 +7,7 @@
 
 #include <map>
 
-#include "ledger/record.hpp"
+#include "record.hpp"
 
 namespace faultline::campaign {
 

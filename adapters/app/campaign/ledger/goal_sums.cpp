@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "ledger/run_options.hpp"
 #include "reports/properties/program_properties.hpp"
+#include "run_options.hpp"
 
 namespace faultline::campaign {
 

@@ -4,7 +4,7 @@
 #include <faultline/node_view.hpp>
 #include <faultline/properties.hpp>
 
-#include "record/probe_goals.hpp"
+#include "probe_goals.hpp"
 #include "workloads/service/service_watch.hpp"
 
 namespace faultline::runner {

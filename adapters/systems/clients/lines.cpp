@@ -2,7 +2,7 @@
 
 #include "adapters/live/http/connection.hpp"
 #include "adapters/live/secrets/masking.hpp"
-#include "clients/channel.hpp"
+#include "channel.hpp"
 #include "replies.hpp"
 
 namespace faultline::systems {
