@@ -2,6 +2,8 @@
 
 #include <bit>
 
+#include "fnv.hpp"
+
 namespace faultline {
 
 namespace {
@@ -16,11 +18,7 @@ Rng::Rng(std::uint64_t seed) : seed_(seed) {
   }
 }
 
-Rng Rng::fork(std::string_view name) const {
-  std::uint64_t hash = 0xcbf29ce484222325ULL;  // FNV-1a over the name
-  for (const char c : name) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3ULL;
-  return Rng(mix64(seed_ + golden) ^ mix64(hash));
-}
+Rng Rng::fork(std::string_view name) const { return Rng(mix64(seed_ + golden) ^ mix64(fnv1a(name))); }
 
 Rng Rng::fork(std::uint64_t number) const { return Rng(mix64(seed_ + golden) ^ mix64(number * golden + 1)); }
 

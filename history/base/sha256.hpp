@@ -24,6 +24,5 @@ class Sha256 {
 
 std::array<std::uint8_t, 32> sha256(std::string_view bytes);
 std::string hexadecimal(std::span<const std::uint8_t> bytes);
-std::string base64(std::span<const std::uint8_t> bytes);
 
 }  // namespace faultline

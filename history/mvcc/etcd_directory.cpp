@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <map>
 
+#include "base/fnv.hpp"
 #include "json/json.hpp"
 #include "json/json_items.hpp"
 #include "records/etcd_report.hpp"
@@ -26,11 +27,7 @@ std::span<const Value> go_slice(const Value& field) {
 Value value_or_hash(const Value& field) {
   const std::string text = go_text(field.get("Value"));
   std::int64_t hash = go_number(field.get("Hash"));
-  if (text.size() >= 20) {
-    std::uint32_t fnv = 2166136261U;
-    for (const char byte : text) fnv = (fnv ^ static_cast<unsigned char>(byte)) * 16777619U;
-    hash = fnv;
-  }
+  if (text.size() >= 20) hash = fnv1a_32(text);
   return hash != 0 ? Value(hash) : Value(text);
 }
 

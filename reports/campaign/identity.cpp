@@ -6,6 +6,7 @@
 
 #include <faultline/rng.hpp>
 
+#include "history/base/fnv.hpp"
 #include "stored/finding_sentences.hpp"
 
 namespace faultline {
@@ -48,12 +49,8 @@ bool same_text(const std::string& a, const std::string& b) {
 
 // Ids are stored in campaign histories, so this hash must not change.
 std::string hashed_id(std::initializer_list<std::string_view> parts) {
-  constexpr std::uint64_t fnv_prime = 0x100000001b3ULL;
-  std::uint64_t hash = 0xcbf29ce484222325ULL;
-  for (const std::string_view part : parts) {
-    for (const char c : part) hash = (hash ^ static_cast<unsigned char>(c)) * fnv_prime;
-    hash = (hash ^ 0xff) * fnv_prime;
-  }
+  std::uint64_t hash = fnv_basis;
+  for (const std::string_view part : parts) hash = with_field(hash, part);
   return fmt::format("{:08x}", mix64(hash) >> 32);
 }
 

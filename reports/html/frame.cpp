@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "history/base/base64.hpp"
 #include "history/base/sha256.hpp"
 #include "palette.hpp"
 #include "style_sheet.hpp"
@@ -37,7 +38,7 @@ void write_head(HtmlWriter& html, const PageFrame& frame) {
   const std::string policy = fmt::format(
       "default-src 'none'; script-src 'sha256-{}'; style-src 'sha256-{}'; img-src data:; base-uri 'none'; "
       "form-action 'none'; require-trusted-types-for 'script'; trusted-types 'none'",
-      base64(sha256(frame.script)), base64(sha256(css)));
+      to_base64(sha256(frame.script)), to_base64(sha256(css)));
   const std::string icon =
       "data:image/svg+xml,%3Csvg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 16 16'%3E%3Ccircle cx='8' cy='8' "
       "r='7' fill='%23" +

@@ -3,6 +3,7 @@
 
 #include <faultline/report.hpp>
 
+#include "history/base/base64.hpp"
 #include "history/base/sha256.hpp"
 #include "html_writer.hpp"
 #include "shell.hpp"
@@ -18,7 +19,7 @@ RunsPage render_runs_page() {
   page.policy = fmt::format(
       "default-src 'none'; script-src 'sha256-{}'; style-src 'sha256-{}'; connect-src 'self'; img-src data:; base-uri "
       "'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'",
-      base64(sha256(runs_script())), base64(sha256(css)));
+      to_base64(sha256(runs_script())), to_base64(sha256(css)));
   HtmlWriter html;
   html.doctype().open("html", {{"lang", "en"}}).line_break().open("head");
   html.empty("meta", {{"charset", "utf-8"}}).element("title", {}, "Runs · Faultline");

@@ -5,9 +5,8 @@
 #include <zlib.h>
 
 #include <array>
-#include <span>
 
-#include "history/base/sha256.hpp"
+#include "history/base/base64.hpp"
 
 namespace faultline::reports {
 
@@ -17,11 +16,6 @@ constexpr int compression_level = 6;
 constexpr int gzip_window = 15 + 16;
 constexpr std::size_t output_bytes = 96 * 1024;   // a multiple of three
 constexpr std::size_t input_bytes = 1024 * 1024;  // at most this much is handed to zlib at once
-
-std::string base64_text(std::string_view bytes) {
-  const auto* const data = reinterpret_cast<const std::uint8_t*>(bytes.data());
-  return base64(std::span<const std::uint8_t>(data, bytes.size()));
-}
 
 }  // namespace
 
@@ -71,7 +65,7 @@ void GzipBase64::encode(std::string_view compressed, bool last) {
   pending_ += compressed;
   const std::size_t whole = last ? pending_.size() : pending_.size() / 3 * 3;
   if (whole == 0) return;
-  sink_(base64_text(std::string_view(pending_).substr(0, whole)));
+  sink_(to_base64(std::string_view(pending_).substr(0, whole)));
   pending_.erase(0, whole);
 }
 

@@ -39,6 +39,7 @@
 #include <vector>
 
 #include "adapters/raft/control/row.hpp"
+#include "history/base/base64.hpp"
 
 namespace faultline::bench {
 namespace {
@@ -57,21 +58,6 @@ struct Options {
   int failovers = 20;
   std::string json;
 };
-
-std::string base64(std::string_view bytes) {
-  constexpr std::string_view alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  std::string text;
-  for (std::size_t i = 0; i < bytes.size(); i += 3) {
-    std::uint32_t group = 0;
-    for (std::size_t j = 0; j < 3; ++j) {
-      group = group << 8 | (i + j < bytes.size() ? static_cast<unsigned char>(bytes[i + j]) : 0U);
-    }
-    for (std::size_t j = 0; j < 4; ++j) {
-      text += j > bytes.size() - i ? '=' : alphabet[group >> (18 - 6 * j) & 63U];
-    }
-  }
-  return text;
-}
 
 std::string request(const live::Endpoint& node, std::string_view path, const std::string& body) {
   return fmt::format("POST {} HTTP/1.1\r\nHost: {}\r\nContent-Length: {}\r\n\r\n{}", path, node.to_string(),
@@ -235,7 +221,7 @@ Syncs syncs_of(const Cluster& cluster) {
 
 constexpr std::uint64_t key_count = 1000;
 
-std::string key_of(Rng& rng) { return base64(fmt::format("bench/{:06}", rng.below(key_count))); }
+std::string key_of(Rng& rng) { return to_base64(fmt::format("bench/{:06}", rng.below(key_count))); }
 
 Load drive(const Cluster& cluster, const Options& options, bool puts, std::size_t connections, int seconds,
            std::uint64_t seed) {
@@ -243,7 +229,7 @@ Load drive(const Cluster& cluster, const Options& options, bool puts, std::size_
   const auto began = Clock::now();
   const auto end = began + std::chrono::seconds(seconds);
   std::vector<std::shared_ptr<Client>> clients;
-  const std::string value = base64(std::string(options.value_bytes, 'v'));
+  const std::string value = to_base64(std::string(options.value_bytes, 'v'));
   for (std::size_t i = 0; i < connections; ++i) {
     const live::Endpoint node = cluster.nodes[i % cluster.nodes.size()];
     const auto make = [node, puts, value](Rng& rng) {

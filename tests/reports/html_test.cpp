@@ -15,6 +15,8 @@
 #include <set>
 #include <sstream>
 
+#include "history/base/base64.hpp"
+
 namespace faultline {
 namespace {
 
@@ -82,7 +84,7 @@ TEST(Html, LoadsNothingAndItsPolicyNamesTheStyleSheet) {
     ASSERT_EQ(scripts.size(), 2U) << page.name;
     EXPECT_EQ(attribute(*scripts[0], "type"), "application/octet-stream;base64") << page.name;
     EXPECT_TRUE(scripts[1]->attributes.empty()) << page.name;
-    const auto hash = [](const std::string& text) { return "'sha256-" + base64(sha256(text)) + "'"; };
+    const auto hash = [](const std::string& text) { return "'sha256-" + to_base64(sha256(text)) + "'"; };
     const std::string expected = "default-src 'none'; script-src " + hash(scripts[1]->text) + "; style-src " +
                                  hash(styles[0]->text) +
                                  "; img-src data:; base-uri 'none'; form-action 'none'; require-trusted-types-for "

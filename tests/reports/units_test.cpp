@@ -15,6 +15,8 @@
 #include <array>
 #include <cmath>
 
+#include "history/base/base64.hpp"
+
 namespace faultline::reports {
 namespace {
 
@@ -41,7 +43,7 @@ TEST(Sha256, PublishedExamples) {
 TEST(Base64, PaddingOfEveryLength) {
   const auto encoded = [](std::string_view text) {
     const std::vector<std::uint8_t> bytes(text.begin(), text.end());
-    return base64(bytes);
+    return to_base64(bytes);
   };
   EXPECT_EQ(encoded(""), "");
   EXPECT_EQ(encoded("f"), "Zg==");

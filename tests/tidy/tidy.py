@@ -36,7 +36,7 @@ ROOMS = {
     'adapters/live/containers': (('history', 'nemesis', 'adapters/live'), False),
     'adapters/live/http': (('history', 'adapters/live'), False),
     'adapters/live/members': (('history', 'adapters/live', 'adapters/live/http'), False),
-    # Of etcd it uses the fence of locks, and base64.
+    # Of etcd it uses the fence of locks.
     'adapters/systems': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/live/http', 'adapters/live/members', 'adapters/etcd',
                           'adapters/wire/settings.hpp', 'adapters/platform/toml_text.hpp', 'adapters/platform/reference_row.hpp', PROCESS_GROUP), False),
     'adapters/raft/core': (('history/base',), True),

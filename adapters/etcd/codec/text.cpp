@@ -13,19 +13,6 @@ namespace {
 
 using JsonTree = nlohmann::json;
 constexpr int max_depth = 64;
-constexpr std::string_view alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-// The six bits of a base64 character of either alphabet, or -1.
-constexpr std::array<std::int8_t, 256> sextets = [] {
-  std::array<std::int8_t, 256> table{};
-  table.fill(-1);
-  for (std::size_t i = 0; i < alphabet.size(); ++i) {
-    table[static_cast<unsigned char>(alphabet[i])] = static_cast<std::int8_t>(i);
-  }
-  table['-'] = 62;
-  table['_'] = 63;
-  return table;
-}();
 
 // Whether it stands in JSON as it is.
 bool is_plain(std::string_view text) {
@@ -118,45 +105,6 @@ std::optional<Value> to_value(const JsonTree& json, int depth) {
 }
 
 }  // namespace
-
-std::string to_base64(std::string_view bytes) {
-  std::string text((bytes.size() + 2) / 3 * 4, '=');
-  char* out = text.data();
-  for (std::size_t i = 0; i < bytes.size(); i += 3) {
-    std::uint32_t group = 0;
-    const std::size_t count = std::min<std::size_t>(3, bytes.size() - i);
-    for (std::size_t j = 0; j < 3; ++j) {
-      group = group << 8 | (j < count ? static_cast<unsigned char>(bytes[i + j]) : 0U);
-    }
-    for (std::size_t j = 0; j <= count; ++j) out[j] = alphabet[group >> (18 - 6 * j) & 63];
-    out += 4;
-  }
-  return text;
-}
-
-std::optional<std::string> from_base64(std::string_view text) {
-  std::size_t padding = 0;
-  while (!text.empty() && text.back() == '=' && padding < 2) {
-    text.remove_suffix(1);
-    ++padding;
-  }
-  if (text.size() % 4 == 1 || (padding != 0 && (text.size() + padding) % 4 != 0)) return std::nullopt;
-  std::string bytes(text.size() * 3 / 4, '\0');
-  std::size_t at = 0;
-  std::uint32_t bits = 0;
-  int held = 0;
-  for (const char c : text) {
-    const int six = sextets[static_cast<unsigned char>(c)];
-    if (six < 0) return std::nullopt;
-    bits = bits << 6 | static_cast<std::uint32_t>(six);
-    held += 6;
-    if (held >= 8) {
-      held -= 8;
-      bytes[at++] = static_cast<char>(bits >> held & 0xff);
-    }
-  }
-  return bytes;
-}
 
 // Integers, nothing, and strings without anything to escape, which are most of what is stored, need no library.
 Result<std::string> to_stored(const Value& value) {

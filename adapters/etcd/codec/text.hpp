@@ -8,12 +8,9 @@
 #include <faultline/result.hpp>
 #include <faultline/value.hpp>
 
-namespace faultline::etcd {
+#include "history/base/base64.hpp"
 
-// The standard alphabet, padded.
-std::string to_base64(std::string_view bytes);
-// Accepts either alphabet, padded or not; nullopt for anything else.
-std::optional<std::string> from_base64(std::string_view text);
+namespace faultline::etcd {
 
 // bad_input: a value without JSON text (NaN, a keyword, bytes that are no UTF-8, nesting beyond 64).
 Result<std::string> to_stored(const Value& value);

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "history/base/descriptor.hpp"
+#include "history/base/fnv.hpp"
 #include "leftovers/mounts.hpp"
 #include "spawn.hpp"
 
@@ -27,12 +28,6 @@ constexpr std::size_t page_bytes = 4096;
 constexpr unsigned long shutdown_request = _IOR('X', 125, std::uint32_t);
 constexpr std::uint32_t without_log_flush = 2;
 
-std::uint64_t hash_of(std::string_view bytes) {
-  std::uint64_t hash = 0xcbf29ce484222325ULL;  // FNV-1a
-  for (const char c : bytes) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3ULL;
-  return hash;
-}
-
 // The pages of every file, as hashes; folders have none.
 using Pages = std::map<std::string, std::vector<std::uint64_t>>;
 
@@ -46,7 +41,7 @@ Pages pages_in(const fs::path& folder) {
     if (!at->is_regular_file(gone)) continue;
     std::ifstream in(at->path(), std::ios::binary);
     for (std::string page(page_bytes, '\0'); in.read(page.data(), page_bytes) || in.gcount() > 0;)
-      of_file.push_back(hash_of(std::string_view(page).substr(0, static_cast<std::size_t>(in.gcount()))));
+      of_file.push_back(fnv1a(std::string_view(page).substr(0, static_cast<std::size_t>(in.gcount()))));
   }
   return pages;
 }

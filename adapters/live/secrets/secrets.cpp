@@ -12,6 +12,7 @@
 
 #include <faultline/text.hpp>
 
+#include "history/base/base64.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::live {
@@ -63,19 +64,9 @@ std::string with_percent_escapes(std::string_view secret, std::string_view kept,
 
 // The Base64 digits that depend on the secret alone, when it begins `offset` bytes into the encoded text.
 std::string base64_digits_of(std::string_view secret, std::size_t offset) {
-  constexpr std::string_view digits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
   constexpr std::size_t digit_bits = 6;
-  std::string encoded;
-  const std::size_t shared_bits = (digit_bits - 8 * offset % digit_bits) % digit_bits;
-  for (std::size_t first = shared_bits; first + digit_bits <= 8 * secret.size(); first += digit_bits) {
-    std::size_t digit = 0;
-    for (std::size_t bit = first; bit < first + digit_bits; ++bit) {
-      const unsigned byte = static_cast<unsigned char>(secret[bit / 8]);
-      digit = 2 * digit + ((byte >> (7 - bit % 8)) & 1U);
-    }
-    encoded += digits[digit];
-  }
-  return encoded;
+  const std::size_t first = (8 * offset + digit_bits - 1) / digit_bits, end = 8 * (offset + secret.size()) / digit_bits;
+  return to_base64(std::string(offset, '\0').append(secret)).substr(0, end).substr(std::min(first, end));
 }
 
 // The length of the longest beginning of `form` with which the text ends; 0 if that is too short to matter.

@@ -5,37 +5,9 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "history/base/base64.hpp"
+
 namespace faultline::live::ssh {
-namespace {
-
-constexpr std::string_view base64_digits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-std::string encode_base64(std::string_view bytes) {
-  std::string text;
-  std::uint32_t bits = 0;
-  int count = 0;
-  for (const char byte : bytes) {
-    bits = bits << 8 | static_cast<unsigned char>(byte);
-    for (count += 8; count >= 6; count -= 6) text += base64_digits[bits >> (count - 6) & 63];
-  }
-  if (count > 0) text += base64_digits[bits << (6 - count) & 63];
-  while (text.size() % 4 != 0) text += '=';
-  return text;
-}
-
-// REQUIRES: the text is valid.
-std::string decode_base64(std::string_view text) {
-  std::string bytes;
-  std::size_t bits = 0;
-  int count = 0;
-  for (const char digit : text.substr(0, text.find('='))) {
-    bits = bits << 6 | base64_digits.find(digit);
-    for (count += 6; count >= 8; count -= 8) bytes += static_cast<char>(bits >> (count - 8));
-  }
-  return bytes;
-}
-
-}  // namespace
 
 std::string wire_string(std::string_view bytes) {
   const std::uint32_t size = htonl(static_cast<std::uint32_t>(bytes.size()));
@@ -60,12 +32,12 @@ std::string to_base64(ssh_key key) {
   return copy;
 }
 
-std::string to_wire(ssh_key key) { return decode_base64(to_base64(key)); }
+std::string to_wire(ssh_key key) { return from_base64(to_base64(key)).value_or(""); }
 
 KeyHandle from_wire(std::string_view key) {
   const ssh_keytypes_e type = ssh_key_type_from_name(std::string(first_string(key)).c_str());
   ssh_key imported = nullptr;
-  if (ssh_pki_import_pubkey_base64(encode_base64(key).c_str(), type, &imported) != SSH_OK) return {};
+  if (ssh_pki_import_pubkey_base64(faultline::to_base64(key).c_str(), type, &imported) != SSH_OK) return {};
   return KeyHandle(imported);
 }
 

@@ -6,6 +6,8 @@
 
 #include <charconv>
 
+#include "history/base/fnv.hpp"
+
 namespace faultline::raft::daemon {
 namespace {
 
@@ -210,8 +212,7 @@ std::variant<Settings, Ending> read_settings(int argc, const char* const* argv) 
 
 // FNV-1a, so that every node computes the same.
 std::uint64_t cluster_id(const Settings& settings) {
-  std::uint64_t hash = 0xcbf29ce484222325ULL;
-  for (const char c : settings.token) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3ULL;
+  const std::uint64_t hash = fnv1a(settings.token);
   return hash == 0 ? 1 : hash;
 }
 

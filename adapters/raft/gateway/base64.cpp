@@ -6,14 +6,13 @@
 namespace faultline::raft::gateway {
 namespace {
 
-constexpr std::string_view alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 constexpr std::uint8_t invalid = 0xff;
 
 constexpr std::array<std::uint8_t, 256> make_values() {
   std::array<std::uint8_t, 256> values{};
   for (auto& value : values) value = invalid;
-  for (std::size_t i = 0; i < alphabet.size(); ++i) {
-    values[static_cast<unsigned char>(alphabet[i])] = static_cast<std::uint8_t>(i);
+  for (std::size_t i = 0; i < base64_alphabet.size(); ++i) {
+    values[static_cast<unsigned char>(base64_alphabet[i])] = static_cast<std::uint8_t>(i);
   }
   return values;
 }
@@ -97,30 +96,6 @@ class Careful {
 };
 
 }  // namespace
-
-void append_base64(std::string& out, std::string_view bytes) {
-  const std::size_t begin = out.size();
-  out.resize(begin + (bytes.size() + 2) / 3 * 4);
-  char* to = out.data() + begin;
-  const auto byte = [&bytes](std::size_t i) {
-    return static_cast<std::uint32_t>(static_cast<unsigned char>(bytes[i]));
-  };
-  std::size_t i = 0;
-  for (; i + 3 <= bytes.size(); i += 3) {
-    const std::uint32_t bits = byte(i) << 16 | byte(i + 1) << 8 | byte(i + 2);
-    *to++ = alphabet[bits >> 18];
-    *to++ = alphabet[bits >> 12 & 63];
-    *to++ = alphabet[bits >> 6 & 63];
-    *to++ = alphabet[bits & 63];
-  }
-  const std::size_t left = bytes.size() - i;
-  if (left == 0) return;
-  const std::uint32_t bits = byte(i) << 16 | (left == 2 ? byte(i + 1) << 8 : 0);
-  *to++ = alphabet[bits >> 18];
-  *to++ = alphabet[bits >> 12 & 63];
-  *to++ = left == 2 ? alphabet[bits >> 6 & 63] : '=';
-  *to = '=';
-}
 
 Base64Decoded from_base64(std::string_view text) {
   std::string bytes;

@@ -7,9 +7,9 @@
 #include <string>
 #include <string_view>
 
-namespace faultline::raft::gateway {
+#include "history/base/base64.hpp"
 
-void append_base64(std::string& out, std::string_view bytes);
+namespace faultline::raft::gateway {
 
 struct Base64Decoded {
   std::string bytes;

@@ -11,6 +11,7 @@
 
 #include "adapters/etcd/codec/text.hpp"
 #include "description/pattern.hpp"
+#include "history/base/base64.hpp"
 #include "history/base/phrases.hpp"
 #include "workloads/maelstrom/logs.hpp"
 #include "workloads/padding.hpp"
@@ -68,7 +69,7 @@ Arguments add_arguments(const Question& question, Texts& values) {
   if (!question.revision.is_null()) arguments.emplace("revision", question.revision);
   for (const auto& [name, argument] : arguments) {
     values[name] = values[name + ".text"] = plain_text(argument);
-    values[name + ".base64"] = etcd::to_base64(values[name]);
+    values[name + ".base64"] = to_base64(values[name]);
   }
   return arguments;
 }
@@ -83,7 +84,7 @@ std::optional<Value> result_in(std::string body, const Question& question, const
     result = pointed_at(json.value(), mapping.value);
     if (!result && mapping.may_be_missing) return Value();
   }
-  if (result && result->is_string() && mapping.is_base64) result = etcd::from_base64(result->as_text());
+  if (result && result->is_string() && mapping.is_base64) result = from_base64(result->as_text());
   return !result || question.f == "get" ? result : as_written(*result);
 }
 

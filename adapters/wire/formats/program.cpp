@@ -11,6 +11,7 @@
 
 #include "adapters/platform/process_group.hpp"
 #include "adapters/platform/system.hpp"
+#include "history/base/base64.hpp"
 #include "history/base/descriptor.hpp"
 #include "history/base/phrases.hpp"
 #include "history/base/sha256.hpp"
@@ -156,7 +157,7 @@ class ProgramFormats final : public Formats {
     Decoded read(bool forth, std::string_view bytes) override {
       if (bytes.empty()) return {};
       if (number_ == 0) number_ = ++program_.connections_;
-      const std::string encoded = base64({reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size()});
+      const std::string encoded = to_base64(bytes);
       Decoded decoded =
           program_.ask(fmt::format("{{\"connection\":{},\"forth\":{},\"bytes\":\"{}\"}}\n", number_, forth, encoded));
       for (WireMessage& message : decoded.messages) name_reply(message);

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <set>
 
+#include "history/base/fnv.hpp"
 #include "matrix_file.hpp"
 #include "run_options.hpp"
 
@@ -31,11 +32,6 @@ std::string slug(std::string_view text) {
   }
   constexpr std::size_t longest = 60;
   return out.substr(0, longest);
-}
-
-std::uint64_t fnv(std::uint64_t hash, std::string_view text) {
-  for (const char c : text) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3ULL;
-  return (hash ^ 0xff) * 0x100000001b3ULL;
 }
 
 class Expansion {
@@ -232,21 +228,21 @@ class Expansion {
   }
 
   std::string hash() const {
-    std::uint64_t h = fnv(0xcbf29ce484222325ULL, matrix_.name);
-    h = fnv(h, std::to_string(matrix_.budget.candidates));
+    std::uint64_t h = with_field(fnv_basis, matrix_.name);
+    h = with_field(h, std::to_string(matrix_.budget.candidates));
     for (const Subject& target : matrix_.targets) {
-      for (const Version& version : target.versions) h = fnv(fnv(h, version.name), version.path);
+      for (const Version& version : target.versions) h = with_field(with_field(h, version.name), version.path);
     }
-    for (const Canary& canary : matrix_.canaries) h = fnv(h, canary.name + "=" + join(canary.expect, ","));
+    for (const Canary& canary : matrix_.canaries) h = with_field(h, canary.name + "=" + join(canary.expect, ","));
     if (const auto& hunt = matrix_.hunt) {
-      h = fnv(fnv(h, join(hunt->workloads, ",")), hunt->seed ? std::to_string(*hunt->seed) : "");
+      h = with_field(with_field(h, join(hunt->workloads, ",")), hunt->seed ? std::to_string(*hunt->seed) : "");
       for (const auto& [name, text] : written_options(hunt->target, matrix_.targets[hunt->target].options))
-        h = fnv(fnv(h, name), text);
+        h = with_field(with_field(h, name), text);
     }
     for (RunSpec run : matrix_.runs) {
       run.options = written_options(run.target, std::move(run.options));
-      h = fnv(h, run.id);
-      for (const std::string& word : command_of(matrix_, run)) h = fnv(h, word);
+      h = with_field(h, run.id);
+      for (const std::string& word : command_of(matrix_, run)) h = with_field(h, word);
     }
     return fmt::format("{:016x}", mix64(h));
   }
