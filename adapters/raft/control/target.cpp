@@ -82,12 +82,12 @@ live::NodeSpec node_spec(const live::TargetOptions& options, const live::NodePla
   return spec;
 }
 
-std::map<std::string, std::string> describe(const live::TargetOptions& options, const live::Daemons& daemons) {
+std::map<std::string, std::string> describe_target(const live::TargetOptions& options, const live::Daemons& daemons) {
   return {{"raftd", fmt::format("in-tree, {}", fmt::join(daemons.programs, ", then "))},
           {"reads", options.reads},
           {"fsync", options.fsync},
-          {"heartbeat interval", to_text(options.heartbeat_interval)},
-          {"election timeout", to_text(options.election_timeout)}};
+          {"heartbeat interval", faultline::to_text(options.heartbeat_interval)},
+          {"election timeout", faultline::to_text(options.election_timeout)}};
 }
 
 }  // namespace
@@ -95,7 +95,7 @@ std::map<std::string, std::string> describe(const live::TargetOptions& options, 
 std::unique_ptr<live::Target> make_target(live::TargetOptions options) {
   live::SystemControl system = etcd::gateway_control(options);
   system.node_spec = node_spec;
-  system.describe = describe;
+  system.describe = describe_target;
   system.framer = [] { return std::make_unique<PeerFramer>(); };
   system.roles = [](const live::NodePlace& node) {
     return make_role_log(node.log_file.parent_path() / "events.jsonl");
