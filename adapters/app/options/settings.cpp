@@ -452,9 +452,9 @@ void Settings::take_keys(const CommandLine& line, std::vector<std::string>& prob
   assign_keys(line.keys, problems);
 }
 
-bool Settings::given(std::string_view name) const { return find(name) != nullptr; }
+bool Settings::given(OptionName name) const { return find(name) != nullptr; }
 
-bool Settings::asks_for(std::string_view name) const {
+bool Settings::asks_for(OptionName name) const {
   const OptionSpec* option = find_option(*verb_, name);
   return option != nullptr && option->kind == OptionKind::flag ? flag(name) : given(name);
 }
@@ -468,50 +468,50 @@ std::string Settings::description_path() const {
   return given("system") ? text("system") : (catalogue_directory(text("target")) / "system.toml").string();
 }
 
-std::string Settings::text(std::string_view name) const {
+std::string Settings::text(OptionName name) const {
   if (const std::string* text = find(name)) return *text;
   const OptionSpec* option = find_option(*verb_, name);
   FL_ASSERT(option != nullptr);
   return std::string(option->fallback);
 }
 
-bool Settings::flag(std::string_view name) const { return text(name) == "true"; }
+bool Settings::flag(OptionName name) const { return text(name) == "true"; }
 
-std::uint64_t Settings::number(std::string_view name) const {
+std::uint64_t Settings::number(OptionName name) const {
   const std::string digits = text(name);
   FL_ASSERT(!digits.empty());
   return std::stoull(digits);
 }
 
-std::optional<Duration> Settings::optional_duration(std::string_view name) const {
+std::optional<Duration> Settings::optional_duration(OptionName name) const {
   const std::string written = text(name);
   if (written.empty()) return std::nullopt;
   return parse_duration(written).value();
 }
 
-Duration Settings::duration(std::string_view name) const {
+Duration Settings::duration(OptionName name) const {
   const auto parsed = optional_duration(name);
   FL_ASSERT(parsed.has_value());
   return *parsed;
 }
 
-std::optional<std::uint64_t> Settings::optional_size(std::string_view name) const { return parse_size(text(name)); }
+std::optional<std::uint64_t> Settings::optional_size(OptionName name) const { return parse_size(text(name)); }
 
-double Settings::rate(std::string_view name) const {
+double Settings::rate(OptionName name) const {
   const auto parsed = parse_rate(text(name));
   FL_ASSERT(parsed.has_value());
   return *parsed;
 }
 
-double Settings::share(std::string_view name) const {
+double Settings::share(OptionName name) const {
   const auto parsed = parse_share(text(name));
   FL_ASSERT(parsed.has_value());
   return *parsed;
 }
 
-std::vector<std::string> Settings::list(std::string_view name) const { return split(text(name), ','); }
+std::vector<std::string> Settings::list(OptionName name) const { return split(text(name), ','); }
 
-Value Settings::value(std::string_view name) const { return parse_value(text(name)); }
+Value Settings::value(OptionName name) const { return parse_value(text(name)); }
 
 std::optional<std::string> Settings::nemesis_parameter(std::string_view package, std::string_view name) const {
   const auto found = nemesis_.find(fmt::format("{}.{}", package, name));

@@ -16,6 +16,7 @@
 #include <faultline/time.hpp>
 #include <faultline/value.hpp>
 
+#include "option_name.hpp"
 #include "options.hpp"
 
 namespace faultline::cli {
@@ -34,19 +35,19 @@ class Settings {
   [[nodiscard]] const std::vector<std::string>& arguments() const { return arguments_; }
 
   // Given by the user (file, --set or flag), not by default.
-  [[nodiscard]] bool given(std::string_view name) const;
+  [[nodiscard]] bool given(OptionName name) const;
   // Given, and not a flag that is turned off.
-  [[nodiscard]] bool asks_for(std::string_view name) const;
-  [[nodiscard]] bool flag(std::string_view name) const;
-  [[nodiscard]] std::string text(std::string_view name) const;
-  [[nodiscard]] std::uint64_t number(std::string_view name) const;
-  [[nodiscard]] Duration duration(std::string_view name) const;
-  [[nodiscard]] std::optional<Duration> optional_duration(std::string_view name) const;
-  [[nodiscard]] std::optional<std::uint64_t> optional_size(std::string_view name) const;
-  [[nodiscard]] double rate(std::string_view name) const;
-  [[nodiscard]] double share(std::string_view name) const;
-  [[nodiscard]] std::vector<std::string> list(std::string_view name) const;
-  [[nodiscard]] Value value(std::string_view name) const;
+  [[nodiscard]] bool asks_for(OptionName name) const;
+  [[nodiscard]] bool flag(OptionName name) const;
+  [[nodiscard]] std::string text(OptionName name) const;
+  [[nodiscard]] std::uint64_t number(OptionName name) const;
+  [[nodiscard]] Duration duration(OptionName name) const;
+  [[nodiscard]] std::optional<Duration> optional_duration(OptionName name) const;
+  [[nodiscard]] std::optional<std::uint64_t> optional_size(OptionName name) const;
+  [[nodiscard]] double rate(OptionName name) const;
+  [[nodiscard]] double share(OptionName name) const;
+  [[nodiscard]] std::vector<std::string> list(OptionName name) const;
+  [[nodiscard]] Value value(OptionName name) const;
   // "5s" for nemesis.pause.interval, if it was set.
   [[nodiscard]] std::optional<std::string> nemesis_parameter(std::string_view package, std::string_view name) const;
   [[nodiscard]] const std::map<std::string, std::string>& nemesis_parameters() const { return nemesis_; }
@@ -66,9 +67,9 @@ class Settings {
   Result<void> set_keys(const std::vector<std::string>& pairs);
 
   void set_parameter(const std::string& name, std::string text) { parameters_[name] = std::move(text); }
-  void set(std::string_view name, std::string text) { values_[std::string(name)] = std::move(text); }
+  void set(OptionName name, std::string text) { values_[std::string(name)] = std::move(text); }
   void set_nemesis_parameter(const std::string& dotted, std::string text) { nemesis_[dotted] = std::move(text); }
-  void unset(std::string_view name) { values_.erase(std::string(name)); }
+  void unset(OptionName name) { values_.erase(std::string(name)); }
   void unset_nemesis_parameter(const std::string& dotted) { nemesis_.erase(dotted); }
 
   // All values, resolved, as a configuration that repeats the run.

@@ -263,7 +263,7 @@ int check_command(const Settings& settings, Console& console) {
     for (const std::string& path : settings.arguments()) histories.push_back({path});
   }
   if (histories.size() > 1) {
-    for (const char* single : {"report", "certificate", "minimal"}) {
+    for (const char* single : option_names("report", "certificate", "minimal")) {
       if (settings.given(single)) {
         return fail(Error::bad_input(fmt::format("--{} takes one history, not {}", single, histories.size())), console);
       }

@@ -192,12 +192,12 @@ CheckOptions recheck_options(const Settings& settings, Format format, const Limi
 std::string meaning_of(const Settings& settings) {
   std::vector<std::string> flags;
   for (const char* name :
-       {"consistency", "failed-cas", "nil-read", "initial", "returns", "capacity", "format", "order"}) {
+       option_names("consistency", "failed-cas", "nil-read", "initial", "returns", "capacity", "format", "order")) {
     if (settings.given(name)) flags.push_back(fmt::format("--{} {}", name, shell_word(settings.text(name))));
   }
   if (settings.given("model-program")) flags.push_back(repeated_model_program(settings));
   if (settings.given("fields")) flags.push_back(repeated_fields(settings));
-  for (const char* name : {"independent", "least-first"}) {
+  for (const char* name : option_names("independent", "least-first")) {
     if (settings.flag(name)) flags.push_back(fmt::format("--{}", name));
   }
   if (const auto& paths = settings.arguments(); paths.size() > 1 && settings.flag("together")) {
@@ -211,7 +211,7 @@ std::string meaning_of_native(const Settings& settings, Format format) {
   std::vector<std::string> flags;
   if (settings.text("failed-cas") == "observe") flags.emplace_back("--failed-cas observe");
   if (nil_is_unknown(settings, format)) flags.emplace_back("--nil-read unknown");
-  for (const char* name : {"consistency", "initial", "returns", "capacity"}) {
+  for (const char* name : option_names("consistency", "initial", "returns", "capacity")) {
     if (settings.given(name)) flags.push_back(fmt::format("--{} {}", name, shell_word(settings.text(name))));
   }
   if (settings.flag("least-first")) flags.emplace_back("--least-first");

@@ -66,7 +66,7 @@ Result<ReadOptions> history_options(const Settings& settings) {
 
 Value reading_of(const Settings& settings) {
   std::vector<Value::Entry> options;
-  for (const char* name : {"format", "order"}) {
+  for (const char* name : option_names("format", "order")) {
     if (settings.text(name) != "auto") options.emplace_back(name, settings.text(name));
   }
   if (settings.flag("independent")) options.emplace_back("independent", true);

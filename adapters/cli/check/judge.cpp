@@ -31,7 +31,7 @@ std::uint64_t recent_default_memory_limit() {
 
 }  // namespace
 
-Limits limits_of(const Settings& settings, std::string_view time_limit, Stopwatch since) {
+Limits limits_of(const Settings& settings, OptionName time_limit, Stopwatch since) {
   Limits limits{.time = settings.optional_duration(time_limit), .since = since};
   limits.memory = settings.optional_size("memory-limit").value_or(recent_default_memory_limit());
   const auto threads = static_cast<unsigned>(std::min<std::uint64_t>(settings.number("threads"), 1024));

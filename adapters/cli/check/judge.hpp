@@ -26,7 +26,7 @@ using runner::write_page;
 using runner::write_run_files;
 
 // From --threads, --memory-limit and the named time limit.
-Limits limits_of(const Settings& settings, std::string_view time_limit, Stopwatch since);
+Limits limits_of(const Settings& settings, OptionName time_limit, Stopwatch since);
 
 // Under GitHub Actions: what is wrong, as annotations on stderr.
 void annotate(const ReportInput& input, Console& console);

@@ -25,7 +25,8 @@ Result<void> check_model_options(const Settings& settings) {
     return Error::bad_input("--model program requires --model-program",
                             R"(give its command, as in --model-program "python3 model.py")");
   }
-  for (const std::string_view name : {"model", "consistency", "initial", "returns", "capacity", "least-first"}) {
+  for (const std::string_view name :
+       option_names("model", "consistency", "initial", "returns", "capacity", "least-first")) {
     if (settings.asks_for(name) && !(name == "model" && is_named)) {
       return Error::bad_input(
           fmt::format("--{} cannot be used with --model-program", name),

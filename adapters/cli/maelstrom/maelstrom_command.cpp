@@ -21,12 +21,12 @@ class MaelstromTest {
   explicit MaelstromTest(const Settings& flags) : flags_(flags) {}
 
   Result<Settings> translate() {
-    for (const char* name : {"workload", "seed", "out"}) add(name, flags_.text(name));
+    for (const char* name : option_names("workload", "seed", "out")) add(name, flags_.text(name));
     add("keys", flags_.text("key-count"));
     add("rate", fmt::format("{}/s", positive_number("rate")));
     add("time-limit", seconds("time-limit"));
     for (const std::string name :
-         {"latency", "latency-dist", "topology", "availability", "max-txn-length", "max-writes-per-key"}) {
+         option_names("latency", "latency-dist", "topology", "availability", "max-txn-length", "max-writes-per-key")) {
       if (flags_.given(name)) add("maelstrom", name + "=" + flags_.text(name) + (name == "latency" ? "ms" : ""));
     }
     const std::size_t nodes = add_nodes();
@@ -46,12 +46,12 @@ class MaelstromTest {
     if (!text.empty()) words_.push_back((option == "maelstrom" ? "--set=" : "--") + option + "=" + text);
   }
 
-  void refuse(std::string_view flag, const char* remedy) {
+  void refuse(OptionName flag, const char* remedy) {
     if (!problem_)
       problem_ = Error::bad_input(fmt::format("--{} cannot be '{}'", flag, escape_controls(flags_.text(flag))), remedy);
   }
 
-  double positive_number(const char* flag) {
+  double positive_number(OptionName flag) {
     const std::string text = flags_.text(flag);
     double number = 0;
     const char* end = std::from_chars(text.data(), text.data() + text.size(), number).ptr;
@@ -60,7 +60,7 @@ class MaelstromTest {
     return number;
   }
 
-  std::string seconds(const char* flag) { return fmt::format("{:.0f}ms", 1000 * positive_number(flag)); }
+  std::string seconds(OptionName flag) { return fmt::format("{:.0f}ms", 1000 * positive_number(flag)); }
 
   std::size_t add_nodes() {
     const bool has_count = flags_.given("node-count");

@@ -157,7 +157,7 @@ int replay_recorded_live(Settings recorded, const std::filesystem::path& source,
 // Refuses the options that would be ignored.
 Result<void> check_replay_options(const Settings& settings, bool is_simulated) {
   std::vector<std::string> modes;
-  for (const char* name : {"confirm", "bisect", "save", "in"}) {
+  for (const char* name : option_names("confirm", "bisect", "save", "in")) {
     if (settings.asks_for(name)) modes.push_back(fmt::format("--{}", name));
   }
   if (modes.size() > 1) return Error::bad_input(modes[0] + " cannot be used with " + modes[1], "remove one of them");

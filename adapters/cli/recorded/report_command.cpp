@@ -48,7 +48,7 @@ int report_command(const Settings& settings, Console& console) {
   if (is_simulated(directory.value())) return report_simulation(directory.value(), console);
   auto run_settings = Settings::from_file(*find_verb("run"), directory.value().file("run.toml").string());
   if (!run_settings) return fail(run_settings.error(), console);
-  for (const char* name : {"check-time-limit", "memory-limit", "threads"}) {
+  for (const char* name : option_names("check-time-limit", "memory-limit", "threads")) {
     if (settings.given(name)) run_settings.value().set(name, settings.text(name));
   }
   const auto run = conclude_again(directory.value(), run_settings.value(), console);

@@ -67,7 +67,7 @@ Result<bool> choose_tested_system(Settings& run, const fs::path& source, const S
   const bool has_other_binary = asked.given("binary") && asked.text("binary") != run.text("binary");
   if (asked.given("system")) run.unset("target");
   const bool was_deterministic = run.flag("deterministic");
-  for (const char* name : {"system", "binary", "out", "check-time-limit", "deterministic"}) {
+  for (const char* name : option_names("system", "binary", "out", "check-time-limit", "deterministic")) {
     if (asked.given(name)) run.set(name, asked.text(name));
   }
   const Settings before_set = run;  // What --set changes is no change of a file.

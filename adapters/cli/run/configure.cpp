@@ -139,7 +139,7 @@ Result<void> check_server_options(const Settings& settings) {
 // A cluster that nothing strikes gets no further clients, and the holder of a lock or lease cannot be replaced.
 Result<void> settle_clients(Settings& settings, bool has_faults) {
   const bool holds = are_held(find_workload(settings.text("workload")).value().objects);
-  for (const char* name : {"replace-after", "silence"}) {
+  for (const char* name : option_names("replace-after", "silence")) {
     if (holds && settings.optional_duration(name).value_or(Duration()) > Duration())
       return Error::bad_input(fmt::format("--{} cannot be used with the workload {}", name, settings.text("workload")),
                               "remove it");
@@ -211,7 +211,8 @@ Result<void> check_option_pairs(const Settings& settings, bool has_schedule) {
     return Error::bad_input("--guest-path requires --deterministic", "remove it");
   if (has_schedule && settings.given("preset"))
     return Error::bad_input("--preset cannot be used with --schedule", "remove one of them");
-  for (const char* name : {"aim", "recovery-time", "election-time", "episode", "episodes", "experience", "without"}) {
+  for (const char* name :
+       option_names("aim", "recovery-time", "election-time", "episode", "episodes", "experience", "without")) {
     if (settings.given(name) && !settings.given("preset"))
       return Error::bad_input(fmt::format("--{} requires --preset", name), "add --preset hunt");
   }

@@ -69,13 +69,13 @@ Result<void> check_deployment_pairs(const Settings& settings, bool has_faults) {
       return Error::bad_input(fmt::format("--{} requires --{}", name, join(others, " or --")),
                               "add that, or remove it");
   }
-  for (const char* name : {"quiet-for", "allow-quorum-loss", "dry-run"}) {
+  for (const char* name : option_names("quiet-for", "allow-quorum-loss", "dry-run")) {
     if (is_chosen(settings, name) && !has_faults && !strikes_deployment(settings))
       return Error::bad_input(
           fmt::format("--{} requires --command or --actions-file, or --endpoints with --nemesis", name),
           "add that, or remove it");
   }
-  for (const char* name : {"command", "actions-file", "preset"}) {
+  for (const char* name : option_names("command", "actions-file", "preset")) {
     if (has_faults && settings.given(name))
       return Error::bad_input(fmt::format("--{} cannot be used with faults on a running cluster", name),
                               "remove one of them");

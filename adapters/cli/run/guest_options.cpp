@@ -61,7 +61,7 @@ deterministic::GuestRun guest_run_of(Settings settings, const runner::RunConfig&
   } else {
     mount_daemons(settings, config.system, guest);
   }
-  for (const char* name : {"deterministic", "guest-path", "open"}) settings.set(name, "");
+  for (const char* name : option_names("deterministic", "guest-path", "open")) settings.set(name, "");
   settings.set("out", "/run/runs");
   // The verdict that counts is found outside, so its limits do not change the run.
   settings.set("threads", "1");

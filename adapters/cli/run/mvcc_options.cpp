@@ -5,7 +5,7 @@
 namespace faultline::cli {
 namespace {
 
-void sample_option(Settings& settings, std::string_view name, const std::vector<const char*>& words, const Rng& rng) {
+void sample_option(Settings& settings, OptionName name, const std::vector<const char*>& words, const Rng& rng) {
   if (!settings.given(name)) settings.set(name, rng.fork(name).pick(words));
 }
 

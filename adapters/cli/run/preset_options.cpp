@@ -25,7 +25,7 @@ Item one_of(const Settings& settings, std::string_view name, const std::vector<I
   return Rng(settings.number("seed")).fork("preset").fork(name).pick(items);
 }
 
-void sample_if_open(Settings& settings, std::string_view name, const std::vector<std::string>& words) {
+void sample_if_open(Settings& settings, OptionName name, const std::vector<std::string>& words) {
   if (!settings.given(name)) settings.set(name, one_of(settings, name, words));
 }
 
@@ -257,8 +257,8 @@ Result<void> sample_faults(Settings& settings, runner::RunConfig& config, const 
   config.faults.schedule = std::move(schedule).value();
   config.faults.is_sampled = true;
   settings.set("nemesis", config.faults.packages.empty() ? "none" : join(config.faults.packages, ","));
-  for (const char* name :
-       {"preset", "without", "recovery-time", "election-time", "episode", "episodes", "experience", "aim", "actions"})
+  for (const char* name : option_names("preset", "without", "recovery-time", "election-time", "episode", "episodes",
+                                       "experience", "aim", "actions"))
     settings.unset(name);
   return {};
 }

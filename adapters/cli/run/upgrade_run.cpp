@@ -46,7 +46,7 @@ std::optional<Schedule> plan_upgrade_run(Settings& settings, Console& console) {
     return std::nullopt;
   }
   console.note("this run plays the test of an upgrade, and lasts until that has ended");
-  for (const char* name : {"workload", "consistency", "online"}) {
+  for (const char* name : option_names("workload", "consistency", "online")) {
     if (subject.options.contains(name)) settings.set(name, subject.options.at(name));
   }
   if (settings.duration("time-limit") < std::chrono::minutes(15)) settings.set("time-limit", "15m");

@@ -87,8 +87,8 @@ Result<SimRun> sim_run_of(const Settings& settings) {
 std::string sim_command_line(const Settings& settings, std::uint64_t seed) {
   std::string line = fmt::format("{} sim --seeds {}..{}", called_as(), seed, seed);
   for (const std::string_view option :
-       {"target", "consistency", "workload", "nemesis", "preset", "nodes", "concurrency", "keys", "rate", "reads",
-        "time-limit", "operation-timeout", "detectors", "options"}) {
+       option_names("target", "consistency", "workload", "nemesis", "preset", "nodes", "concurrency", "keys", "rate",
+                    "reads", "time-limit", "operation-timeout", "detectors", "options")) {
     if (settings.given(option)) line += fmt::format(" --{} {}", option, shell_word(settings.text(option)));
   }
   return line;

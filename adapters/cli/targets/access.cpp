@@ -118,7 +118,7 @@ Result<void> settle_access(Settings& settings, const live::TargetFacts& facts) {
     if (auto settled = settle_certificates(settings, facts); !settled) return settled;
     return settle_user(settings, facts);
   }
-  for (const std::string_view option : {"cacert", "cert", "key", "user", "password-file"}) {
+  for (const std::string_view option : option_names("cacert", "cert", "key", "user", "password-file")) {
     if (!settings.given(option)) continue;
     return Error::bad_input(fmt::format("--{} applies only to a cluster that is already running", option),
                             "name it with --endpoints, or remove it");

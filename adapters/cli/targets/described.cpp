@@ -182,7 +182,7 @@ Result<void> settle_described(Settings& settings, const Described& described) {
     for (std::string& program : programs) program = path_of_program(program);
     settings.set("upgrade-to", join(programs, ","));
   }
-  for (const std::string_view option : {"target", "binary"}) {
+  for (const std::string_view option : option_names("target", "binary")) {
     if (settings.given(option) && (option != "target" || settings.given("system")))
       return Error::bad_input(fmt::format("--{} applies only to built-in targets", option),
                               "with --system, set it in the description");

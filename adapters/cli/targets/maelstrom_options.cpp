@@ -15,7 +15,7 @@ Result<void> settle_maelstrom(Settings& settings) {
     if (!settings.given("maelstrom")) return {};
     return Error::bad_input("--maelstrom and --set maelstrom.NAME require --target maelstrom", "remove them");
   }
-  for (const char* name : {"endpoints", "inventory", "upgrade-to", "value-size", "deterministic"}) {
+  for (const char* name : option_names("endpoints", "inventory", "upgrade-to", "value-size", "deterministic")) {
     if (settings.given(name) && settings.text(name) != "false")
       return Error::bad_input(fmt::format("--{} cannot be used with --target maelstrom", name), "remove it");
   }
@@ -27,7 +27,7 @@ Result<void> settle_maelstrom(Settings& settings) {
   const auto options = maelstrom::read_options(settings.list("maelstrom"));
   if (!options) return options.error();
 
-  const auto set_default = [&](const char* name, std::string text) {
+  const auto set_default = [&](OptionName name, std::string text) {
     if (!settings.given(name)) settings.set(name, std::move(text));
   };
   set_default("workload", "lin-kv");

@@ -58,7 +58,7 @@ Result<void> check_tls_and_user(const Settings& settings, const live::TargetRow&
 }
 
 // One of those the target has.
-Result<void> check_word(const Settings& settings, std::string_view option, std::string_view what,
+Result<void> check_word(const Settings& settings, OptionName option, std::string_view what,
                         const std::vector<std::string>& known) {
   const std::string word = settings.text(option);
   if (std::find(known.begin(), known.end(), word) != known.end()) return {};
@@ -134,7 +134,7 @@ Result<void> settle_binaries(Settings& settings) {
                             "name the program in the inventory: `binary`, or `upload`");
   }
   // Nodes start somewhere else, and so may a replay.
-  for (const std::string_view option : {"binary", "upgrade-to"}) {
+  for (const std::string_view option : option_names("binary", "upgrade-to")) {
     if (!settings.given(option)) continue;
     std::vector<std::string> programs = settings.list(option);
     for (std::string& program : programs) {

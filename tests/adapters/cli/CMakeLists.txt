@@ -1,6 +1,9 @@
 faultline_tests(cli DEPENDS cli raft_sim)
 faultline_user_tests(cli deterministic marks mvcc transactions)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
+add_test(NAME cli.a_misspelt_option_does_not_compile
+         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/option_name_test.py ${CMAKE_CXX_COMPILER}
+                 ${PROJECT_SOURCE_DIR}/adapters/app/options ${PROJECT_BINARY_DIR}/adapters/app/options/generated)
 file(GLOB scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/scripts/*.txt)
 foreach(script IN LISTS scripts)
   get_filename_component(name ${script} NAME_WE)

@@ -36,6 +36,16 @@ class SettingsTest : public testing::Test {
   std::filesystem::path folder_;
 };
 
+TEST(OptionName, TheBuildHasCopiedExactlyTheNamesOfTheTable) {
+  std::set<std::string_view> names;
+  for (const OptionSpec& option : common_options()) names.insert(option.name);
+  for (const VerbSpec& verb : verbs()) {
+    for (const OptionSpec& option : verb.options) names.insert(option.name);
+  }
+  EXPECT_EQ(std::vector(std::begin(all_option_names), std::end(all_option_names)),
+            std::vector(names.begin(), names.end()));
+}
+
 TEST_F(SettingsTest, ClockSkewIsAnotherNameOfTheGroupClock) {
   const auto settings = parse({"--nemesis", "clock-skew,partition", "--set", "nemesis.clock-skew.clock=wall"});
   ASSERT_TRUE(settings.ok()) << settings.error().to_string();

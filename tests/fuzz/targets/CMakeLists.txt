@@ -32,6 +32,8 @@ target_include_directories(faultline_fuzz_readers PUBLIC ${root} ${root}/checker
                            ${root}/adapters/cli ${root}/adapters/live ..)
 target_link_libraries(faultline_fuzz_readers PUBLIC faultline::history fmt::fmt nlohmann_json::nlohmann_json
                       tomlplusplus::tomlplusplus PRIVATE faultline_flags)
+include(${root}/adapters/app/options/OptionNames.cmake)
+faultline_option_names(faultline_fuzz_readers)
 faultline_batch(faultline_fuzz_readers ${root} BY_DIRECTORY)
 faultline_optimise(faultline_fuzz_readers 2 standard)
 
