@@ -311,6 +311,8 @@ class Scenario {
   void provoke_snapshot(const Node& node, const Node& leader);
   // As write_for_snapshot(), for those whom the leader reaches, so that the absent one will need a snapshot.
   void outgrow(const Node& leader, const Node& absent);
+  // After outgrow(), for a leader that may keep a thousand entries behind its snapshot.
+  void outgrow_long_tail(const Node& leader);
   // The steps follow unless the follower has been sent a part of a snapshot, or is in a moment.
   // REQUIRES: messages to it are selected.
   void unless_sent_snapshot(const Node& follower, const std::function<void()>& steps);
@@ -320,8 +322,9 @@ class Scenario {
   // --- slow_snapshots.cpp ---
   // The follower begins a snapshot of its own, and waits at the first such call on its file: write, fsync or rename.
   void hold_own_snapshot(const Node& follower, const Node& leader, const std::string& call);
-  // All links work until the follower has been sent the leader's snapshot. Then its held call continues.
-  void overtake_own_snapshot(const Node& follower, const Node& leader);
+  // All links work until the follower has been sent the leader's snapshot. The steps follow if it gets entries instead.
+  void overtake_own_snapshot(const Node& follower, const Node& leader, const std::function<void()>& otherwise = [] {});
+  void release_own_snapshot(const Node& follower);
 
   // --- nodes.cpp: processes and disks ---
   void kill(const Node& node);

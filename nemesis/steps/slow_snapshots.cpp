@@ -68,10 +68,10 @@ void Scenario::hold_own_snapshot(const Node& follower, const Node& leader, const
   });
 }
 
-// A node that waits for its own snapshot may not apply the leader's, so its commit index or a message is evidence enough.
-void Scenario::overtake_own_snapshot(const Node& follower, const Node& leader) {
+// A node that waits for its own snapshot may not apply the leader's, so a message or its commit index is evidence enough.
+void Scenario::overtake_own_snapshot(const Node& follower, const Node& leader, const std::function<void()>& otherwise) {
   add([=](Stage& stage) { stage.look(*leader); });
-  add([=](Stage& stage) {
+  add([=, optional = take_steps_of(otherwise)](Stage& stage) {
     const auto has_committed = [=, &stage, goal = stage.commit(*leader)] {
       stage.poll(*follower);
       return stage.sees_positions() && stage.commit(*follower) >= goal;
@@ -79,21 +79,29 @@ void Scenario::overtake_own_snapshot(const Node& follower, const Node& leader) {
     const auto was_sent = [=, &stage, before = stage.filter().seen().snapshots_to(*follower)] {
       return stage.filter().seen().snapshots_to(*follower) > before;
     };
+    const std::uint64_t files = disk_activity(stage, *follower).snapshot_files;
     stage.filter().watch(*follower);
     stage.connect_all();
     stage.tell("All links work again.");
-    stage.await([=] { return has_committed() || was_sent(); }, stage.patience(4),
-                [=, &stage](bool is_overtaken) {
-                  if (!is_overtaken) {
-                    stage.state().lack = "a follower was not seen to get its leader's snapshot while it wrote its own";
-                    return;
-                  }
-                  stage.see(Fact::snapshot_overtaken);
-                  stage.tell(fmt::format("{} is sent the newer snapshot of {}.", *follower, *leader));
-                });
+    stage.await([=] { return has_committed() || was_sent(); }, stage.patience(4));
     stage.await(has_committed, stage.elections(0.5));
     stage.let_react(*follower, stage.elections(0.2));  // Older files are removed only after the installation.
+    stage.then([=, &stage] {
+      const bool has_stored = disk_activity(stage, *follower).snapshot_files > files;
+      if (was_sent() || (has_committed() && has_stored)) {
+        stage.see(Fact::snapshot_overtaken);
+        return stage.tell(*follower + " is sent a newer snapshot.");
+      }
+      if (has_committed()) {
+        stage.tell(*follower + " catches up without a snapshot.");
+        return take(optional, stage);
+      }
+      stage.state().lack = "a follower was not seen to get its leader's snapshot while it wrote its own";
+    });
   });
+}
+
+void Scenario::release_own_snapshot(const Node& follower) {
   add([=](Stage& stage) {
     const Stage::Id hold = stage.state().strikes.extract(*follower).mapped();
     stage.nemesis().stop(hold);

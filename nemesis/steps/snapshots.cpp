@@ -18,6 +18,7 @@ struct BeforeSnapshot {
   std::uint64_t files = 0;
   std::size_t sent_chunks = 0;
   bool will_be_sent = false;  // A follower misses the writes, and the messages can show the snapshot when it returns.
+  std::uint64_t most_writes = 500;  // in a test or a walk
 };
 
 std::uint64_t snapshot_files(const Stage& stage, const NodeName& node) {
@@ -36,7 +37,10 @@ bool has_dropped_entries(Stage& stage, const NodeName& leader, const BeforeSnaps
   if (const auto dropped = stage.status(leader).snapshot) return *dropped > before.commit;
   if (stage.filter().seen().snapshots_from(leader) > before.sent_chunks) return true;
   const std::uint64_t files = snapshot_files(stage, leader) - before.files;
-  return stage.setting().takes_snapshots_often || has_action_succeeded || (files > 0 && files < writes);
+  // raftd waits longer for each snapshot as its state grows.
+  const bool may_be_waiting = stage.disk(leader) && files == 0 && writes < before.most_writes;
+  return (stage.setting().takes_snapshots_often && !may_be_waiting) || has_action_succeeded ||
+         (files > 0 && files < writes);
 }
 
 // A leader may keep its log behind a snapshot. Unless the status rules that out, the receiver must be sent a
@@ -71,14 +75,10 @@ void delete_once(Stage& stage, const NodeName& leader) {
   });
 }
 
-// An episode may meet any system, with its usual threshold and without a known leader.
-void write_until_dropped(Stage& stage, const NodeName& leader, const Nodes& nodes, const BeforeSnapshot& before,
-                         std::uint64_t written) {
+void write_fillers(Stage& stage, const NodeName& leader, std::uint64_t writes) {
   const Setting& setting = stage.setting();
   const bool is_scripted = setting.episode.is_scripted();
-  const std::uint64_t most_writes = is_scripted ? 500 : 2500;
   const Duration time_for_a_write = std::chrono::milliseconds(is_scripted ? 60 : 4);
-  const std::uint64_t writes = std::max(written, setting.episode.writes * (setting.takes_snapshots_often ? 2 : 1));
   for (std::uint64_t n = 0; n < writes; ++n)
     stage.clients().send({composed::ClientRequest::Kind::put, setting.filler_keys[n % setting.filler_keys.size()],
                           is_scripted ? leader : NodeName()});
@@ -90,6 +90,16 @@ void write_until_dropped(Stage& stage, const NodeName& leader, const Nodes& node
   stage.await([=, &stage] { return is_done() || (is_scripted && !stage.status(leader).leads()); },
               stage.patience(4) + time_for_a_write * static_cast<Duration::rep>(writes));
   stage.require(is_done, {}, leader + " did not commit the writes for a snapshot");
+}
+
+// An episode may meet any system, with its usual threshold and without a known leader.
+void write_until_dropped(Stage& stage, const NodeName& leader, const Nodes& nodes, const BeforeSnapshot& before,
+                         std::uint64_t written) {
+  const Setting& setting = stage.setting();
+  const bool is_scripted = setting.episode.is_scripted();
+  const std::uint64_t most_writes = is_scripted ? before.most_writes : 2500;
+  const std::uint64_t writes = std::max(written, setting.episode.writes * (setting.takes_snapshots_often ? 2 : 1));
+  write_fillers(stage, leader, writes);
   const auto requests = std::make_shared<std::vector<Stage::Id>>();
   for (const NodeName& node : setting.episode.compaction.empty() ? Nodes() : nodes) {
     stage.then([=, &stage] {
@@ -213,6 +223,20 @@ void Scenario::outgrow(const Node& leader, const Node& absent) {
     write_until_dropped(stage, *leader, nodes, before_snapshot(stage, *leader, will_be_sent), 0);
   });
   add([](Stage& stage) { stage.see(Fact::snapshot_taken); });
+}
+
+void Scenario::outgrow_long_tail(const Node& leader) {
+  constexpr std::uint64_t long_tail = 1100, most_writes = 2000;
+  add([=](Stage& stage) {
+    write_fillers(stage, *leader, long_tail);
+    stage.look(*leader);
+  });
+  add([=](Stage& stage) {
+    stage.tell(fmt::format("{} commits {} writes.", *leader, long_tail));
+    BeforeSnapshot before = before_snapshot(stage, *leader, /*will_be_sent=*/true);
+    before.most_writes = most_writes;
+    write_until_dropped(stage, *leader, {*leader}, before, 0);
+  });
 }
 
 void Scenario::unless_sent_snapshot(const Node& follower, const std::function<void()>& steps) {

@@ -147,18 +147,29 @@ void overtaken_snapshot(Scenario& t) {
   for (const char* other : {"write", "rename"}) {
     if (t.has(other)) call = other;
   }
+  t.provoke_snapshot(slow, leader);  // An installation then has older files to remove.
+  t.await_catch_up(slow, leader);
   const bool is_held = t.decisive(Fact::snapshot_overtaken);
   if (is_held) t.hold_own_snapshot(slow, leader, call);
   t.talk({leader, third});
   t.outgrow(leader, slow);
   t.lose_held();
-  if (is_held) t.overtake_own_snapshot(slow, leader);
+  if (is_held) {
+    t.overtake_own_snapshot(slow, leader, [&t, follower = slow, other = third, first = leader] {
+      t.talk({first, other});
+      const Node writer = t.carry_on({first, other});
+      t.outgrow_long_tail(writer);
+      t.lose_held();
+      t.overtake_own_snapshot(follower, writer);
+    });
+    t.release_own_snapshot(slow);
+  }
   t.talk_all();
   t.await_catch_up(slow, leader);
-  t.write(leader);  // The log now has a gap between the older snapshot and this entry.
-  t.await_catch_up(slow, leader);
+  const Node current = t.carry_on(t.all());  // The log now has a gap between the older snapshot and this write.
+  t.await_catch_up(slow, current);
   t.restart(slow);
-  t.await_catch_up(slow, leader);
+  t.await_catch_up(slow, third);
 }
 
 }  // namespace
