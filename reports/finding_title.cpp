@@ -128,7 +128,7 @@ constexpr TitleRow titles_by_kind[] = {
     {"H", "No order of the operations explains the answers"},
 };
 
-// See docs/concepts/causes.md.
+// See docs/concepts/findings.md.
 constexpr TitleRow titles_by_cause[] = {
     {"follower", "A follower served a stale read"},
     {"deposed-leader", "A read was stale because a deposed leader still served"},

@@ -21,7 +21,7 @@ constexpr KeyId only_this_key = none, to_the_last_key = none - 1;  // ends of ra
 // An error in the event that is being read. Caught in Operations::of().
 struct Misformed {
   std::string problem;
-  std::string remedy = "docs/systems/mvcc.md describes the operations of this model";
+  std::string remedy = "docs/internals/etcd.md describes the operations of this model";
 };
 
 [[noreturn]] void expected(std::string_view what, std::string_view field, const Value& found) {

@@ -1,4 +1,4 @@
-// The operations of an `mvcc` history, read once into flat typed arrays. docs/systems/mvcc.md describes the format.
+// The operations of an `mvcc` history, read once into flat typed arrays. docs/internals/etcd.md describes the format.
 //
 // The checker and the verifier share this reading and nothing else. Pure; not installed.
 #pragma once

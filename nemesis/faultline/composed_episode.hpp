@@ -1,4 +1,4 @@
-// ComposedEpisode: one episode of a live run as a plain value. docs/finding-bugs/episodes.md describes its parts.
+// ComposedEpisode: one episode of a live run as a plain value. docs/internals/episodes.md describes its parts.
 //
 // It names nodes by role and has no times, because each of its steps waits for its effect. What is still left to chance
 // follows from `seed`. The first word of each part is the plainest, and the default. Pure.

@@ -1,4 +1,4 @@
-// Recipe: the parts of a composed episode, each named by a word. docs/finding-bugs/episodes.md describes them. Pure.
+// Recipe: the parts of a composed episode, each named by a word. docs/internals/episodes.md describes them. Pure.
 //
 // The parts are sampled independently, so that a hunt reaches combinations that nobody has thought of. A recipe leaves
 // times, sizes and the order of its parts open; each episode samples those anew.

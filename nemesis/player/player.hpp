@@ -1,4 +1,4 @@
-// Player: plays composed episodes on one cluster, one after the other. docs/finding-bugs/episodes.md describes the
+// Player: plays composed episodes on one cluster, one after the other. docs/internals/episodes.md describes the
 // steps.
 //
 // It is a pure state machine. It takes the time, views of the nodes and completions, and returns the next faults,

@@ -1,4 +1,4 @@
-// A walk is a list of steps that no script was written for. docs/finding-bugs/walks.md describes it. Pure.
+// A walk is a list of steps that no script was written for. docs/finding-bugs/hunting.md describes it. Pure.
 //
 // Any list is a walk: a step that cannot be taken is left out, or given up, and the next one follows. So a walk stays one
 // when steps are removed. It may play the script of a test in pieces, with its own steps between them.

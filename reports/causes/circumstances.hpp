@@ -1,5 +1,5 @@
 // Circumstances: what the roles and terms of the nodes say about a read that missed a write. See
-// docs/concepts/causes.md.
+// docs/internals/causes.md.
 #pragma once
 
 #include "losses.hpp"

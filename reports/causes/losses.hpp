@@ -1,7 +1,7 @@
 // Losses: whether a missed write is lost, and which fault may be named for it.
 //
 // A replica that lags and a store that has forgotten give the same three operations. What was read afterwards tells
-// them apart; docs/concepts/causes.md has the rule. The arguments of the constructor must outlive the object.
+// them apart; docs/internals/causes.md has the rule. The arguments of the constructor must outlive the object.
 #pragma once
 
 #include <faultline/wrong_reads.hpp>

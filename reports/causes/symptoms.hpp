@@ -1,4 +1,4 @@
-// Files the symptoms that one episode left on one node under one finding. docs/concepts/causes.md has the rules. Pure.
+// Files the symptoms that one episode left on one node under one finding. docs/internals/causes.md has the rules. Pure.
 #pragma once
 
 #include <faultline/finding.hpp>

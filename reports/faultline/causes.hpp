@@ -6,7 +6,7 @@
 
 namespace faultline {
 
-// Gives the anomalies their causes, and calls lost what is proved to be lost (docs/concepts/causes.md). Afterwards the
+// Gives the anomalies their causes, and calls lost what is proved to be lost (docs/concepts/findings.md). Afterwards the
 // verdict begins with a verified anomaly for the earliest wrong answer of each cause, in order of time. A key may then
 // have several anomalies, of which a certificate takes one. Call it once, with the options of the check.
 void name_lost_data(const History& history, Verdict& verdict, const CheckOptions& reached_with);

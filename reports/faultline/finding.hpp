@@ -78,7 +78,7 @@ struct Finding {
 };
 
 // The findings in the SystemEvents of a history, the earliest first, with the invariants that its status samples
-// break. docs/concepts/node-failures.md has the classes.
+// break. docs/concepts/findings.md has the classes.
 std::vector<Finding> node_findings(const History& history);
 std::vector<Finding> node_findings(const History& history, std::vector<SystemEvent> events);
 // Only those of these analyses.

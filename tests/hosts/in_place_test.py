@@ -32,9 +32,9 @@ class InPlace(InService):
         self.assertIn('stale-read', [finding['class'] for finding in self.verdict()['findings']])
         self.assertRegex(self.read('runs/latest/report.html'), '<title>[^<]*stale-read')
 
-    def block_of(self, page, language):
+    def block_of(self, page, language, heading=''):
         text = (ROOT / f'docs/deployments/{page}.md').read_text()
-        return text.split(f'```{language}\n')[1].split('\n```')[0].replace('http://etcd-1:2379', self.url(1))
+        return text[text.index(heading):].split(f'```{language}\n')[1].split('\n```')[0].replace('http://etcd-1:2379', self.url(1))
 
     def start_described_raft(self, plant):
         for n in HOSTS:
@@ -123,7 +123,7 @@ class InPlace(InService):
         self.start_etcd()
         plan = self.sh(self.block_of('in-place', 'sh') + ' 2>&1')
         self.assertIn(self.block_of('in-place', 'text').split('…')[1], plan)
-        self.write('night.toml', self.block_of('choosing', 'toml').replace('yes = true', '').replace('"2m"', '"1s"'))
+        self.write('night.toml', self.block_of('running-cluster', 'toml', '## Every night').replace('yes = true', '').replace('"2m"', '"1s"'))
         self.expect('faultline campaign night.toml', 64, 'yes = true')
         self.edit('night.toml', 'cluster = true', 'cluster = true\nyes = true')
         self.expect('faultline campaign night.toml', 0, '2 runs')

@@ -16,7 +16,7 @@
 //   append, wr, long-fork, write-skew
 //                 txn [[r key nil] [append key n] [w key n] …], whose completion has what was read. Every key is read at the end.
 //   bank          transfer {from to amount}, refused if the money is not there, and read of all balances.
-//   mvcc          ranges, deletes, transactions, watches, leases and compaction on a store with revisions; see docs/systems/mvcc.md.
+//   mvcc          ranges, deletes, transactions, watches, leases and compaction on a store with revisions; see docs/systems/etcd.md.
 //
 // Of register, cas-register, kv-append and set:
 // All workers work on all keys: every operation draws a random key among those live. That is what finds stale and lost

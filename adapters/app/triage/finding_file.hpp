@@ -1,5 +1,5 @@
 // A saved finding: a Reproducer as one small TOML file. A bundle has one, and a copy in the user's repository is a
-// regression test. docs/finding-bugs/confirming-fixes.md describes the format.
+// regression test. docs/internals/confirmations.md describes the format.
 #pragma once
 
 #include "reproducer.hpp"

@@ -100,7 +100,7 @@ class MaelstromTest {
     std::vector<const Level*> asked;
     for (const std::string& name : flags_.list("consistency-models")) {
       if (asked.emplace_back(find_level(name)) == nullptr)
-        return refuse("consistency-models", "docs/checking/transactions.md lists the levels");
+        return refuse("consistency-models", "docs/checking/consistency.md lists the levels");
     }
     for (const Level* level : asked) {
       if (std::ranges::all_of(asked, [&](const Level* other) { return implies(*level, *other); }))

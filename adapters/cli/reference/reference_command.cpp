@@ -187,7 +187,7 @@ std::string suite_page() {
 
 std::string walks_page() {
   std::string page =
-      "[Walks](../finding-bugs/walks.md) explains them. NODE is `leader`, `partner`, `other` or `spare`.\n" +
+      "[Walks](../finding-bugs/hunting.md#walks) explains them. NODE is `leader`, `partner`, `other` or `spare`.\n" +
       fmt::format("N is from 1 to {}. No step can follow `progress-without`.\n", suite::WalkStep::largest_number) +
       table_head({"step", "what happens", "fault groups beside `partition`"});
   for (const suite::StepKind& kind : suite::step_kinds()) {

@@ -16,7 +16,7 @@ constexpr ReferenceRow schedule_fields[] = {
     {"Top level", "seed", "Required: a whole number, for random choices such as the victim `another`"},
     {"Top level", "decisions", "Required in version 1: the list of scheduled faults"},
     {"Top level", "episodes",
-     "Required in version 2: the list of [composed episodes](../finding-bugs/episodes.md), each as one string"},
+     "Required in version 2: the list of [composed episodes](../finding-bugs/hunting.md#episodes), each as one string"},
     {"Top level", "election_time", "In version 2: the unit of their times, until the run has measured it"},
     {"A scheduled fault", "id", "Required: a unique whole number from 1"},
     {"A scheduled fault", "at, on", "One is required: the time since the run began, or a trigger"},
@@ -90,7 +90,7 @@ constexpr ReferenceRow kind_parameters[] = {
     {"packet", "direction", "`in` or `out`: only the links into the fault's nodes, or out of them"},
     {"crash_point", "call",
      "The [file system call](#power-losses-and-calls), or "
-     "[`any`](../finding-bugs/episodes.md#crashing-a-node-at-each-file-call). Default: `fsync`"},
+     "[`any`](../finding-bugs/hunting.md#crashing-a-node-at-each-file-call). Default: `fsync`"},
     {"crash_point", "nth", "The occurrence that counts. Default: 1"},
     {"crash_point", "edge", "`before` (default) or `after` the call"},
     {"crash_point", "hold", "How long the call waits before the crash, while the daemon's other threads continue"},

@@ -1,4 +1,4 @@
-// The operations of the workload `mvcc` (docs/systems/mvcc.md) as requests, and replies as their values. Pure; private
+// The operations of the workload `mvcc` (docs/internals/etcd.md) as requests, and replies as their values. Pure; private
 // to the codec.
 //
 // A value is stored as its JSON text, followed by dots up to the size that the put asks for. Keys are stored after the

@@ -1,4 +1,4 @@
-// The classical protocols, as targets of the simulator. docs/simulation/classical-protocols.md describes each.
+// The classical protocols, as targets of the simulator. docs/simulation/simulator.md describes each.
 #pragma once
 
 #include <faultline/sim/target.hpp>

@@ -16,7 +16,8 @@ inline constexpr ReferenceRow description_keys[] = {
      "A command that prints the version. The run records its first dotted number, for daemons on this machine"},
     {"Top level", "durable", "`false` declares that the system may lose acknowledged writes"},
     {"Top level", "read-lease",
-     "`\"none\"` promises that reads are right whatever the [clocks](../finding-bugs/clocks.md) do. `\"wall-clock\"` "
+     "`\"none\"` promises that reads are right whatever the [clocks](../concepts/faults.md#two-clocks) do. "
+     "`\"wall-clock\"` "
      "admits a lease on the wall clock"},
     {"Top level", "max-clock-drift", "The drift of the monotonic clock that a read lease tolerates; `0.01` is 1 %"},
     {"Top level", "messages", "How the [messages between the nodes](../your-store/messages.md) are read"},
@@ -289,7 +290,7 @@ inline constexpr ReferenceRow description_keys[] = {
     {"[hunt]", "avoid", "Fault groups that the system does not promise to survive"},
     {"[messages]", "proto", "The `.proto` file of the nodes' gRPC service, or a list of such files"},
     {"[messages]", "decoder",
-     "A command that [decodes](../your-store/decoders.md) a format which Faultline does not know"},
+     "A command that [decodes](../your-store/messages.md#a-decoder-program) a format which Faultline does not know"},
     {"[messages]", "skip", "The [rules](suite.md#rules-of-messages) that the system is not meant to keep"},
     {"[messages]", "read", "`false` leaves the messages unread"},
     {"[messages]", "term", "The field with the sender's term"},

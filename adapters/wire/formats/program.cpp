@@ -130,7 +130,7 @@ Decoded decoded_answer(std::string_view line) try {
   return decoded;
 } catch (const Unreadable& error) {
   unreadable("its answer is wrong: " + error.problem +
-             "; print only answers to stdout, as in docs/your-store/decoders.md");
+             "; print only answers to stdout, as in docs/your-store/messages.md");
 }
 
 std::string closing_request(std::uint64_t connection) {

@@ -1,4 +1,4 @@
-// A user's decoder program, which reads every connection of a cluster. docs/your-store/decoders.md describes its
+// A user's decoder program, which reads every connection of a cluster. docs/your-store/messages.md describes its
 // protocol.
 #pragma once
 

@@ -1,5 +1,5 @@
 // ModelStore: a multi-version store that keeps a full copy of its keys for each revision, and performs the operations
-// of docs/systems/mvcc.md one at a time. It shares no code with the checker.
+// of docs/internals/etcd.md one at a time. It shares no code with the checker.
 #pragma once
 
 #include <algorithm>

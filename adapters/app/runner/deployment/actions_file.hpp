@@ -1,4 +1,4 @@
-// An actions file: shell commands that strike a running cluster. docs/deployments/actions.md describes the format.
+// An actions file: shell commands that strike a running cluster. docs/deployments/running-cluster.md describes the format.
 // Pure.
 #pragma once
 

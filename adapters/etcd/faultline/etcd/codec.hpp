@@ -19,7 +19,7 @@
 //   read          range over them: the list of elements
 // of transactions and accounts
 //   any           a txn that reads all its keys; if it writes, a second one that does so if none has changed since. Else it is `fail`.
-// Locks and leases, which a client must remember: holding.hpp. The workload `mvcc`: docs/systems/mvcc.md and watch.hpp.
+// Locks and leases, which a client must remember: holding.hpp. The workload `mvcc`: docs/internals/etcd.md and watch.hpp.
 //
 // Encoding. A key is `key_prefix` followed by the JSON text of the operation's key, a value is its JSON text: null,
 // true, 7, 1.5, "text", [1,2], {"a":1}. Integers never carry a point and reals always do, map keys are sorted, nothing

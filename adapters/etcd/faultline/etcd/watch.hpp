@@ -1,4 +1,4 @@
-// One watch stream as a client sees it: the `watch` operations of docs/systems/mvcc.md to etcd's messages, and back.
+// One watch stream as a client sees it: the `watch` operations of docs/internals/etcd.md to etcd's messages, and back.
 // Pure.
 //
 // Messages are in the JSON form of the gateway, one object each. Fragments are joined. An answer to a progress request

@@ -20,10 +20,11 @@ class Classics(AsAUser):
                 with self.subTest(f'{protocol}.{name}'):
                     self.sh(f'faultline-mistakes sim --target {protocol}.{name} --seeds {mistake["seed"]} {mistake.get("faults", "")}', 1)
                     self.sh(f'faultline sim --target {protocol} --seeds {mistake["seed"]} {mistake.get("faults", "")}')
-                    self.assertIn(f'`{name}`', (ROOT / 'docs/simulation/classical-protocols.md').read_text())
+                    self.assertIn(f'`{name}`', (ROOT / 'docs/simulation/simulator.md').read_text())
 
     def test_what_theory_predicts_is_named_as_such_and_repeats(self):
-        commands = re.findall(r'^faultline sim .*# exit 1', (ROOT / 'docs/simulation/classical-protocols.md').read_text(), re.M)
+        section = (ROOT / 'docs/simulation/simulator.md').read_text().partition('### What theory predicts')[2]
+        commands = re.findall(r'^faultline sim .*# exit 1', section, re.M)
         self.assertEqual(len(commands), 6)
         for command in commands:
             self.expect(command, 1, '[Ee]xpected')
