@@ -1,6 +1,6 @@
 // Levels of consistency below linearizability, for registers, key-value stores, sets and counters: CheckOptions::consistency asks for one.
 //
-// Pure, for any thread. docs/checking/weak-consistency.md defines them, after Lamport (1979, 1986), Bouajjani et al. (POPL 2017) and Terry et al. (1994).
+// Pure, for any thread. docs/checking/consistency.md defines them, after Lamport (1979, 1986), Bouajjani et al. (POPL 2017) and Terry et al. (1994).
 #pragma once
 
 #include <array>

@@ -1,6 +1,6 @@
 // Isolation levels, and the evidence that one holds or is broken: the part of a Verdict and a Certificate that is about transactions.
 //
-// Plain data. check(history, "txn") fills it in; docs/checking/transactions.md defines the levels. Transactions are named by their OperationIndex.
+// Plain data. check(history, "txn") fills it in; docs/checking/consistency.md defines the levels. Transactions are named by their OperationIndex.
 // Edges are those of Adya, "Weak Consistency" (1999); snapshot isolation follows Cerone and Gotsman (PODC 2016), read atomic and causal
 // Biswas and Enea (OOPSLA 2019).
 #pragma once

@@ -1,7 +1,7 @@
 // The model `mvcc`: a multi-version store with etcd's revisions, watches, leases and compaction. check() takes it by
 // name.
 //
-// Plain data. docs/systems/mvcc.md has the format of its histories, the rules, and the classes of their violations.
+// Plain data. docs/internals/etcd.md has the format of its histories, the rules, and the classes of their violations.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The model `txn`: every isolation level of a history of transactions at once. Pure. docs/checking/transactions.md has the definitions.
+// The model `txn`: every isolation level of a history of transactions at once. Pure. docs/checking/consistency.md has the definitions.
 #pragma once
 
 #include <faultline/checker.hpp>

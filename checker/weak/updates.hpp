@@ -1,5 +1,5 @@
 // A history of sets, counters or queues as updates that must arrive, and reads that show whether they did. The checker
-// (convergence.cpp) and the verifier (convergence_verify.cpp) share this reading. Pure. docs/checking/weak-consistency.md has the definitions.
+// (convergence.cpp) and the verifier (convergence_verify.cpp) share this reading. Pure. docs/checking/consistency.md has the definitions.
 //
 // A Refutation cites the read first, then the update that it lacks or the read that it differs from. Its `key` holds
 // the element, if it is about one.
