@@ -265,7 +265,7 @@ std::string minimality(const Anomaly& anomaly) {
   if (!anomaly.one_minimal && !is_about_order(anomaly)) return what + " that the proof cites";
   if (!anomaly.one_minimal) return what + " without a legal order; perhaps fewer would do";
   return anomaly.core.size() == 1 ? what + " that no order allows"
-                                  : what + "; had any one of them timed out, all would be consistent";
+                                  : what + "; had any one of them timed out, the others would be consistent";
 }
 
 }  // namespace faultline::reports

@@ -26,7 +26,7 @@ std::vector<Fact> configuration(const ReportInput& input);
 std::string scope(const ReportInput& input);
 // What a page is about, such as "etcd 3.4.23", "register", "3 nodes" and the date. Some parts may be empty.
 std::vector<std::string> subject(const ReportInput& input);
-// "3 operations; had any one of them timed out, all would be consistent".
+// "3 operations; had any one of them timed out, the others would be consistent".
 std::string minimality(const Anomaly& anomaly);
 // Whether the anomaly is that no order of its operations is legal, and not that they break a rule of a weaker model.
 inline bool is_about_order(const Anomaly& anomaly) { return !anomaly.prefix.empty() || !anomaly.candidates.empty(); }

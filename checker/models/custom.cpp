@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 
+#include "history/recording/null_argument.hpp"
 #include "input_error.hpp"
 #include "parallel.hpp"
 #include "plain.hpp"
@@ -28,6 +29,7 @@ bool has_arguments_in_completions(const History& history, FunctionId f) {
   if (std::ranges::count(writing, history.functions()[f]) == 0) return false;
   for (OperationIndex o = 0; o < history.operation_count(); ++o) {
     if (history.operation_function(o) != f || history.outcome(o) != Outcome::ok) continue;
+    if (history.extra(history.invoked(o)).get(null_argument_field) == Value(true)) return false;
     const Value& asked = history.value(history.invoked(o));
     if (!asked.is_null() && history.value(history.completed(o)) != asked) return false;
   }

@@ -288,7 +288,8 @@ std::string member_among(const Value& map, std::string_view names) {
 // The members of the maps that the operations of a history carry.
 struct MapMembers {
   std::string key, value, expected, replacement, result;
-  bool has_reads = false, has_plain_results = false;
+  std::string read;  // the name of that operation
+  bool has_plain_results = false;
 
   // False if the operation names no key, or names it differently.
   bool look_at(const History& history, OperationIndex o) {
@@ -304,7 +305,7 @@ struct MapMembers {
     if (f == "cas") keep(expected, asked, " from old expect expected prev ");
     if (f == "cas") keep(replacement, asked, " to new next value val v ");
     if (!mapped::is_read(f)) return true;
-    has_reads = true;
+    read = f;
     if (history.outcome(o) != Outcome::ok) return true;
     const Value& answer = history.value(history.completed(o));
     keep(result, answer, " value val v data result ");
@@ -321,7 +322,7 @@ std::optional<Doubt> keys_in_values(const History& history, const mapped::Mappin
   for (OperationIndex o = 0; o < history.operation_count(); ++o) {
     if (!history.packed(history.invoked(o)).empty() || !members.look_at(history, o)) return std::nullopt;
   }
-  if (!members.has_reads) return std::nullopt;
+  if (members.read.empty()) return std::nullopt;
   const mapped::Entry* source = mapping.find(mapped::Role::value);
   const std::string whole = source == nullptr ? "value" : source->path;
   const auto path = [&](const std::string& member) { return mapped::quoted_word(whole + "." + member); };
@@ -330,7 +331,7 @@ std::optional<Doubt> keys_in_values(const History& history, const mapped::Mappin
   if (!members.expected.empty() && !members.replacement.empty())
     entries += fmt::format(",cas.expected={},cas.value={}", path(members.expected), path(members.replacement));
   if (members.has_plain_results) {
-    entries += ",result=" + mapped::quoted_word(whole);
+    entries += fmt::format(",{}.result={}", members.read, mapped::quoted_word(whole));
   } else if (!members.result.empty() && members.result != members.value) {
     entries += ",result=" + path(members.result);
   }

@@ -14,7 +14,9 @@ std::string prefix_lines(const History& history, const Anomaly& anomaly) {
   const bool with_key = anomaly.key.is_list();
   std::string text;
   const auto operation = [&](OperationIndex o) {
-    return process_text(history, o) + " " + operation_text(history, o, with_key);
+    const bool is_relaxed = history.outcome(o) == Outcome::ok && std::ranges::binary_search(anomaly.context, o);
+    return process_text(history, o) + " " + operation_text(history, o, with_key) +
+           (is_relaxed ? " (as if it had timed out)" : "");
   };
   const std::size_t skipped = anomaly.prefix.size() - std::min(anomaly.prefix.size(), max_lines);
   if (skipped > 0) text += counted(skipped, "earlier step") + "\n";

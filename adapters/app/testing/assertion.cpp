@@ -4,6 +4,7 @@
 #include <faultline/verified.hpp>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cerrno>
 #include <filesystem>
@@ -45,12 +46,19 @@ AssertionOutcome outcome_of_check(const History& history, const M& model, const 
   input.time_limit = limited.time_limit;
   input.memory_limit = limited.memory_limit;
   input.test_command = options.test_command;
-  const bool passed = input.verdict->kind == VerdictKind::valid;
-  if (!passed && !options.page.empty()) write_test_page(options.page, input);
+  // A test that passes prints nothing, so nobody would learn that answers were left unchecked.
+  const bool is_valid = input.verdict->kind == VerdictKind::valid;
+  if (is_valid && !input.verdict->unchecked.empty()) {
+    return {.passed = false,
+            .message = fmt::format("The model {} does not check every result: {}.\nRecord those calls without their "
+                                   "results, or use a model that checks them.\n",
+                                   input.verdict->model, fmt::join(input.verdict->unchecked, "; "))};
+  }
+  if (!is_valid && !options.page.empty()) write_test_page(options.page, input);
 
   std::string message = render_terminal(input, {});
   for (const std::string& failure : input.unwritten) message += failure + "\n";
-  if (passed) return {.passed = true, .message = std::move(message)};
+  if (is_valid) return {.passed = true, .message = std::move(message)};
   for (const std::string& warning : checked.value().warnings) message += "warning: " + warning + "\n";
   if (!input.verdict->anomalies.empty()) {
     const std::string steps = reports::prefix_lines(history, input.verdict->anomalies.front());

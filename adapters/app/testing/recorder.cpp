@@ -4,7 +4,19 @@
 #include <algorithm>
 #include <memory>
 
+#include "history/recording/null_argument.hpp"
+
 namespace faultline {
+namespace {
+
+// In histories of other recorders, a null may stand for an argument that only the completion has.
+OperationIndex record_invocation(History& history, Event invocation) {
+  static const Value marked = Value::map({{null_argument_field, true}});
+  if (invocation.value.is_null()) invocation.extra = marked;
+  return history.operation_of(history.append(std::move(invocation)).value());
+}
+
+}  // namespace
 
 // Each event reads the clock and then takes its number, as close to the call as it can. A narrow interval leaves the
 // checker fewer orders that could excuse a wrong answer.
@@ -65,7 +77,9 @@ History HistoryRecorder::history() const {
     if (caller->process == nemesis_process) caller->process = next_process++;
     switch (entry->type) {
       case EventType::invoke:
-        caller->open = recorded.invoke(caller->process, entry->f, entry->value, entry->key, time);
+        caller->open = record_invocation(
+            recorded,
+            {.process = caller->process, .f = entry->f, .key = entry->key, .value = entry->value, .time = time});
         break;
       case EventType::ok: recorded.ok(caller->open, entry->value, time); break;
       case EventType::fail: recorded.fail(caller->open, entry->value, time); break;

@@ -61,8 +61,8 @@ TEST(SplitBrain, TheChangeFromTheInitialValueNeedsAWriteToo) {
   const CheckOptions from_seven{.initial = 7, .nil_read = NilRead::unknown};
   EXPECT_TRUE(check(one_write_short(3), "register", from_seven)
                   .value()
-                  .reason.starts_with("Between event 12 and event 21, the register would have to change to 1 more "
-                                      "often than operations can have written it, even with all 2 whose outcome is "
+                  .reason.starts_with("Between event 12 and event 21, the register would need more changes to 1 "
+                                      "than operations can have made, even with both whose outcome is "
                                       "unknown. That stretch ends when client 0 read 1 (event 21)."));
   const std::vector<std::pair<std::string, Round>> kinds{{"register", {}}, {"kv", {.write = "put", .read = "get"}}};
   for (const auto& [model, words] : kinds) {

@@ -16,7 +16,9 @@ struct AssertionOptions {
 };
 
 struct AssertionOutcome {
-  bool passed = false;  // Only a verified `valid` passes. Bad input, a limit and a history that tests nothing do not.
+  // Only a verified `valid` passes. Bad input, a limit, a history that tests nothing and a result that the model does not
+  // check do not.
+  bool passed = false;
   std::string message;  // the result as `faultline check` prints it, and the counterexample
 };
 

@@ -62,14 +62,42 @@ TEST(Assertion, OnlyAVerifiedPassPasses) {
   EXPECT_PRED_FORMAT2(IsSubstring, "raise CheckOptions::time_limit", late.message);
 }
 
+TEST(Assertion, AResultThatTheModelDoesNotCheckIsNoPass) {
+  History tickets;
+  for (const int ticket : {1, 2, 2}) tickets.ok(tickets.invoke(0, "add", 1), ticket);
+  tickets.ok(tickets.invoke(0, "read"), 3);
+  const AssertionOutcome outcome = check_assertion(tickets, "counter");
+  EXPECT_FALSE(outcome.passed);
+  EXPECT_PRED_FORMAT2(IsSubstring, "The model counter does not check every result: 2 adds", outcome.message);
+  EXPECT_PRED_FORMAT2(IsSubstring, "Not linearizable", check_assertion(tickets, "counter-with-total").message);
+}
+
+TEST(Assertion, ARecordedNullIsTheArgumentWhateverTheCallReturns) {
+  struct Cell {
+    using State = Value;
+    [[nodiscard]] State init() const { return 7; }
+    [[nodiscard]] std::optional<State> step(const State& held, const Call& call) const {
+      if (call.f == "put") return call.input;
+      return !call.result_known || call.output == held ? std::optional(held) : std::nullopt;
+    }
+    [[nodiscard]] bool equal(const State& a, const State& b) const { return a == b; }
+  };
+  for (const Value& seen : {Value(), Value(true)}) {
+    HistoryRecorder recorder;
+    auto& client = recorder.client();
+    client.record("put", nullptr, [] { return true; });
+    client.record("get", [&] { return seen; });
+    EXPECT_EQ(check_assertion(recorder.history(), Cell{}).passed, seen.is_null());
+  }
+}
+
 TEST(Assertion, ABuiltInModelBeginsAsItsObjectSays) {
   History history;
   history.ok(history.invoke(0, "read"), 4);
-  history.ok(history.invoke(0, "write", 5), "stored");
+  history.ok(history.invoke(0, "write", 5));
   history.ok(history.invoke(0, "read"), 5);
   const AssertionOutcome outcome = check_assertion(history, Register{4});
   EXPECT_TRUE(outcome.passed) << outcome.message;
-  EXPECT_PRED_FORMAT2(IsSubstring, "not checked: 1 write was answered \"stored\"", outcome.message);
   EXPECT_PRED_FORMAT2(IsSubstring, "Not linearizable", check_assertion(history, Register{3}).message);
 
   History pops;
