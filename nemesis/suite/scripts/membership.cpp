@@ -179,6 +179,7 @@ Topic membership_tests() {
        .harms = damage_or_stalls()},
       {.name = "unknown-leader",
        .title = "A returning node follows a leader that it has never heard of",
+       .failure = {"A node never caught up with a leader that had joined in its absence", {"lag"}},
        .story = "A member joins and becomes the leader while a follower is down. That follower returns.",
        .source = "Ongaro's thesis, section 4.1",
        .advice = "Look at whether a node accepts entries from outside its configuration, and at how it learns where to "

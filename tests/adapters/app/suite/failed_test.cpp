@@ -144,7 +144,7 @@ TEST(SharedLack, OnlyALackOfSnapshotsRulesOutTheOtherTestsOfSnapshots) {
   for (const auto& [skipped, is_shared] : {std::pair("plain", true), {"deletion+idle", false}}) {
     FakeSuite suite;
     suite.play([variant = skipped](const ComposedEpisode& one) {
-      return one.test == "snapshot-install" && one.variant == variant ? Behaviour::is_skipped : Behaviour::passes;
+      return one.test == "snapshot-install" && one.variant == variant ? Behaviour::does_not_apply : Behaviour::passes;
     });
     // Some variants of that test are played before the lack is known.
     const auto is_ruled_out = [](const SuiteCase& one) { return one.test == "late-snapshot" && !one.lack.empty(); };

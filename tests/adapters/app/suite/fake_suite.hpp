@@ -19,6 +19,7 @@ enum class Behaviour : std::uint8_t {
   passes,
   misses,
   is_skipped,
+  does_not_apply,
   is_not_audited,
   has_no_verdict,
   fails,
@@ -103,6 +104,8 @@ struct FakeSuite {
         played.episodes.back().test_result = {composed::TestResult::Reach::missed, "n1 did not win"};
       if (behaviour == is_skipped)
         played.episodes.back().test_result = {composed::TestResult::Reach::inapplicable, "no role"};
+      if (behaviour == does_not_apply)
+        played.episodes.back().test_result = {composed::TestResult::Reach::inapplicable, "no snapshot"};
       const bool breaks_rule = breaking.contains(episode.test) || (is_damaged && breaks_rule_after_restart);
       if (breaks_rule && played.violations.empty()) break_rule(played, began + 1s);
       if (behaviour == has_no_verdict) played.record.outcome = Outcome::unknown;
