@@ -283,7 +283,7 @@ std::string class_text(std::string_view name) {
                                                                     {"I:AP", "an answer contradicts the log"},
                                                                     {"I:CFG", "members were changed unsafely"},
                                                                     {"I:CQ", "committed without a majority"},
-                                                                    {"I:SN", "old snapshots pile up"},
+                                                                    {"I:FS", "a node mishandled its files"},
                                                                     {"L", "did not converge"},
                                                                     {"H", "no legal order"}};
   for (const auto& [detector, words] : detectors) {

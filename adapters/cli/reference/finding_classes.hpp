@@ -176,7 +176,7 @@ inline constexpr ReferenceRow finding_classes[] = {
     {"The simulator", "I:AP", "An answer contradicts the log"},
     {"The simulator", "I:CFG", "The members were changed unsafely"},
     {"The simulator", "I:CQ", "An entry was committed without a majority"},
-    {"The simulator", "I:SN", "A node keeps snapshots that it neither needs nor sends"},
+    {"The simulator", "I:FS", "A node keeps snapshots that it does not need, or a file call fails without a fault"},
     {"The simulator", "I:NAME", "The invariant of this name, in another protocol"},
     {"The simulator", "L", "A healed group of nodes did not converge, or kept no leader"},
     {"The simulator", "H:CLASS", "The clients' history has an anomaly of one of the classes above"},

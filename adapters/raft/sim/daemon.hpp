@@ -15,6 +15,7 @@
 #include <faultline/sim/system.hpp>
 
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -37,7 +38,8 @@ struct Setting {
   std::uint64_t keep_revisions = 0;
   Probes* probes = nullptr;
   Invariants* invariants = nullptr;  // null: nobody looks
-  Chronicle* chronicle = nullptr;    // null: the run is not traced
+  std::function<bool(faultline::sim::NodeIndex)> has_had_disk_fault;
+  Chronicle* chronicle = nullptr;  // null: the run is not traced
 };
 
 Member member_of(faultline::sim::NodeIndex node);

@@ -44,7 +44,11 @@ void Invariants::found(const char* detector, std::string sentence) {
 
 void Invariants::took_snapshot(NodeId id, std::size_t kept) {
   if (kept > nodes_.size())
-    found("SN", fmt::format("{} keeps {} snapshots, in a group of {} nodes", name(id), kept, nodes_.size()));
+    found("FS", fmt::format("{} keeps {} snapshots, in a group of {} nodes", name(id), kept, nodes_.size()));
+}
+
+void Invariants::failed_on_sound_disk(NodeId id, const std::string& error) {
+  found("FS", fmt::format("{} ends although no fault has struck its disk: {}", name(id), error));
 }
 
 Invariants::Node& Invariants::node(NodeId id) {

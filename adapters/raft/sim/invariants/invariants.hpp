@@ -13,7 +13,7 @@
 //   CFG  quorums of consecutive configurations meet; one change at a time, after a commit of the leader's own term; a node acts under
 //        the last configuration of its log, and under no other                                                   §6, D §4.1
 //   CQ   what a leader takes for committed is on the disks of a majority of each set of voters, or the next leader may lack it  §5.3
-//   SN   a node keeps its newest snapshot, and at most one for each other node, to which it is being sent                       D §5.1
+//   FS   a node keeps its newest snapshot, and at most one for each other node; no file call fails on a disk without faults     D §5.1
 //
 // The observer calls in the order things happen: booted, then of each step emitted (for every job), sent (for every message that matters),
 // persisted, stepped. Cost: constant per step, plus hashing of each entry once per node that writes it.
@@ -76,6 +76,7 @@ class Invariants {
   void persisted(NodeId node, std::uint64_t number, bool synced);
   void stepped(NodeId node, const NodeState& state, const kv::Store& store);
   void took_snapshot(NodeId node, std::size_t kept);
+  void failed_on_sound_disk(NodeId node, const std::string& error);
 
   // --- clients ----------------------------------------------------------------------------------------------------------------------
   void asked(NodeId node, const kv::Command& command);
