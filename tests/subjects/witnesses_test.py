@@ -66,6 +66,9 @@ WITNESSES = {
     'synced-truncation:plain': 'kept-sync-index',
     'torn-write:plain': 'torn-tail',
     'crash-point:install': 'log-before-snapshot',
+    'overtaken-snapshot:plain': 'overtaken-snapshot',
+    'overtaken-snapshot:write': 'overtaken-snapshot',
+    'overtaken-snapshot:rename': 'overtaken-snapshot',
     'failed-write:restart': 'ignored-write-error snapshot-every=1000',  # A snapshot rewrites the log.
     'failed-write:bare-majority': 'ignored-write-error',
     'replaced-write:plain': 'wrong-waiter',
@@ -82,6 +85,7 @@ WITNESSES = {
     'overwritten-change:plain': 'kept-config',
     'removed-voter:of-four': 'leaver-counts',
     'missed-change:snapshot': 'snapshot-without-config',
+    'unknown-leader:plain': 'unknown-leader',
     'unwritten-change:plain': 'config-before-write',
     'failed-transfer:plain': 'endless-transfer',
     'repeated-transfer:plain': 'kept-transfer',

@@ -87,6 +87,7 @@ type Node struct {
 	quorumCheck time.Time
 
 	snapshotTaken int64 // the time in its snapshot file
+	snapshotting  bool  // for the mistake overtaken-snapshot
 	transfer      *transfer
 	flushing      bool
 	waiters       map[int]*waiter

@@ -264,6 +264,9 @@ func (n *Node) HandleAppend(r AppendRequest) AppendReply {
 	if r.Term < n.term && !planted("old-leader") {
 		return AppendReply{Term: n.term}
 	}
+	if planted("unknown-leader") && n.config.isVoter(n.Self.ID) && n.config.find(r.Leader.ID) < 0 {
+		return AppendReply{Term: n.term, Next: n.log.last() + 1}
+	}
 	n.becomeFollower(r.Term, r.Leader)
 	defer n.heardLeader()
 

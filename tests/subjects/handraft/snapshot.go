@@ -49,6 +49,10 @@ func (n *Node) Compact() {
 
 // takeSnapshot leaves keep applied entries in the log, for peers that lag a little.
 func (n *Node) takeSnapshot(keep int) {
+	if planted("overtaken-snapshot") {
+		n.takeSnapshotInBackground(keep)
+		return
+	}
 	if n.applied > n.snapshot.index {
 		s := Snapshot{n.applied, n.log.at(n.applied).Term, n.configAt(n.applied), n.kv, 0}
 		if planted("dated-snapshot") {
@@ -63,6 +67,30 @@ func (n *Node) takeSnapshot(keep int) {
 	if base := n.applied - keep; base > n.log.base.Index {
 		n.log.rebase(base, n.log.at(base).Term)
 	}
+}
+
+// takeSnapshotInBackground looks for a newer snapshot only after it has replaced that snapshot's file.
+func (n *Node) takeSnapshotInBackground(keep int) {
+	if n.snapshotting || n.applied <= n.snapshot.index {
+		return
+	}
+	n.snapshotting = true
+	s := Snapshot{n.applied, n.log.at(n.applied).Term, n.configAt(n.applied), n.kv, 0}
+	file := snapshotFile{s.Index, s.Config, encode(s)}
+	go func() {
+		n.log.save("snapshot-own", file.data)
+		n.log.must(n.Disk.Rename("snapshot-own", "snapshot"))
+		n.log.must(n.Disk.SyncDir())
+		n.Mu.Lock()
+		defer n.Mu.Unlock()
+		n.snapshotting = false
+		if file.index > n.snapshot.index {
+			n.snapshot = file
+		}
+		if base := file.index - keep; base > n.log.base.Index {
+			n.log.rebase(base, n.log.at(base).Term)
+		}
+	}()
 }
 
 func (n *Node) adopt(s Snapshot, data []byte) {
