@@ -27,14 +27,14 @@ class Engine {
   [[nodiscard]] virtual const Pace& pace() const = 0;
 };
 
-// See frontier.hpp and depth_first.hpp. All arguments must outlive the engine. REQUIRES: widest_window(items) <= slots
-// of `width`.
+// See frontier.cpp and wgl.cpp. All arguments must outlive the engine. REQUIRES: widest_window(items) <= slots of
+// `width`.
 std::unique_ptr<Engine> make_frontier(const Items& items, const CallTable& calls, Space& space, const Budget& budget,
                                       std::size_t width);
-std::unique_ptr<Engine> make_depth_first(const Items& items, const CallTable& calls, Space& space, const Budget& budget,
-                                         std::size_t width);
+std::unique_ptr<Engine> make_wgl(const Items& items, const CallTable& calls, Space& space, const Budget& budget,
+                                 std::size_t width);
 // The same search, which steps the model for a move only when it makes it. REQUIRES: no call is a removal.
-std::unique_ptr<Engine> make_sparing_depth_first(const Items& items, const CallTable& calls, Space& space,
-                                                 const Budget& budget, std::size_t width);
+std::unique_ptr<Engine> make_sparing_wgl(const Items& items, const CallTable& calls, Space& space, const Budget& budget,
+                                         std::size_t width);
 
 }  // namespace faultline::search

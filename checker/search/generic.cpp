@@ -82,7 +82,7 @@ SearchResult search_generic(const Items& items, const SpaceFactory& make_space, 
   };
   const auto stopped = [&] { return SearchResult{.engine = "none", .reason = budget.why_stopped()}; };
   if (engine == GenericEngine::sparing) {
-    if (!enter("depth-first", search::make_sparing_depth_first)) return stopped();
+    if (!enter("depth-first", search::make_sparing_wgl)) return stopped();
     Contestant& first = contest.contestants.front();
     first.progress = first.engine->advance(first_slice + head_start_per_item * items.size());
   } else if (engine != GenericEngine::depth_first) {
@@ -95,7 +95,7 @@ SearchResult search_generic(const Items& items, const SpaceFactory& make_space, 
   const bool undecided = contest.contestants.empty() || contest.contestants.front().progress == Progress::running ||
                          contest.contestants.front().progress == Progress::spent;
   if (engine == GenericEngine::depth_first || (engine == GenericEngine::both && undecided)) {
-    if (!enter("depth-first", search::make_depth_first) && contest.contestants.empty()) return stopped();
+    if (!enter("depth-first", search::make_wgl) && contest.contestants.empty()) return stopped();
   }
   if (engine == GenericEngine::sparing && undecided) enter("frontier", search::make_frontier);
   const Contestant& winner = contest.run(first_slice);
