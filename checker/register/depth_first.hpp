@@ -6,6 +6,9 @@
 // to stay within its bound: then the search is stuck and says so.
 //
 // Wing, Gong 1993; Lowe 2017 (depth-first search with a memo), here over the frontier's moves.
+//
+// This is the WGL search specialised for registers, which `--engine wgl` runs on them. search/wgl.cpp has the search
+// for any model, and is the one to read first. The two share no code, and results call both `depth-first`.
 #pragma once
 
 #include <deque>
