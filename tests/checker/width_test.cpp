@@ -76,7 +76,7 @@ TEST(Width, DoesNotChangeTheAnswer) {
     const bool truth = Oracle(items, model).linearizable();
     const search::CallTable calls(items);
     for (const std::size_t width : {64U, 128U, 256U, 257U}) {
-      for (const auto make : {search::make_frontier, search::make_wgl}) {
+      for (const auto make : {search::make_frontier, search::make_wgl, search::make_sparing_wgl}) {
         ModelSpace<CasRegister> space(model);
         const Budget budget;
         const auto engine = make(items, calls, space, budget, width);
