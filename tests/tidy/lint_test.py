@@ -47,6 +47,13 @@ class Lint(unittest.TestCase):
                 self.assertEqual(done.returncode, 1)
                 self.assertIn(finding, done.stdout)
 
+    def test_a_file_that_has_only_moved_is_not_checked_until_its_code_changes(self):
+        subprocess.run(['git', 'mv', 'history/a.hpp', 'history/b.hpp'], cwd=self.root, check=True)
+        self.write('history/a.cpp', '#include "b.hpp"\n')
+        self.assertEqual(self.lint('cpp').returncode, 0)
+        self.write('history/b.hpp', HALF + '// Changed.\n')
+        self.assertEqual(self.lint('cpp').returncode, 1)
+
     def test_every_file_is_checked_where_the_base_commit_is_missing(self):
         self.assertIn('bugprone-integer-division', self.lint('cpp', since='0123abc').stdout)
         shutil.rmtree(self.root / '.git')
