@@ -241,8 +241,8 @@ void expect_true_states(const Acts& acts, const std::string& sentence, const Act
 
 // The sentence names one value that runs out, the timeouts that could write it, and the last operation of the core.
 void expect_true_count(const Acts& acts, const std::string& sentence) {
-  static const std::regex counted(R"(^Between [^,]*, the register would have to change to (\d+) more often )"
-                                  R"(than operations can have written it(, even with (all (\d+)|the one))?)");
+  static const std::regex counted(R"(^Between [^,]*, the register would need more changes to (\d+) )"
+                                  R"(than operations can have made(, even with (all (\d+)|both|the one))?)");
   std::smatch claim;
   ASSERT_TRUE(std::regex_search(sentence, claim, counted));
   const int value = std::stoi(claim[1]);
@@ -251,7 +251,9 @@ void expect_true_count(const Acts& acts, const std::string& sentence) {
   const auto sees_it = [&](const Act& act) { return act.is_acknowledged() && act.needs == value; };
   EXPECT_GE(std::ranges::count_if(acts, sees_it), 3);
   const auto is_timeout = [&](const Act& act) { return act.may_give(value) && act.end == forever; };
-  const int timeouts = claim[4].matched ? std::stoi(claim[4]) : static_cast<int>(claim[2].matched);
+  const int timeouts = claim[4].matched     ? std::stoi(claim[4])
+                       : claim[3] == "both" ? 2
+                                            : static_cast<int>(claim[2].matched);
   EXPECT_GE(std::ranges::count_if(acts, is_timeout), timeouts);
 }
 
