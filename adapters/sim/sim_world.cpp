@@ -106,7 +106,9 @@ Daemon* SimWorld::daemon(NodeIndex node) { return engine_->nodes.at(node).daemon
 std::string SimWorld::end_of(NodeIndex node) const { return engine_->nodes.at(node).end; }
 const std::vector<std::string>& SimWorld::unexpected_ends() const { return engine_->unexpected; }
 bool SimWorld::is_rotten(NodeIndex node) const { return engine_->nodes.at(node).is_rotten; }
-bool SimWorld::has_suffered(NodeIndex node) const { return engine_->nodes.at(node).has_suffered; }
+bool SimWorld::may_fail_file_calls(NodeIndex node) const {
+  return engine_->nodes.at(node).has_suffered || engine_->nodes.at(node).is_doomed;
+}
 bool SimWorld::runs_fast(NodeIndex node) const { return engine_->nodes.at(node).mono.runs_fast(); }
 const std::optional<Violation>& SimWorld::violation() const { return engine_->violation; }
 const Counters& SimWorld::counters() const { return engine_->counters; }

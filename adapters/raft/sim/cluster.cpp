@@ -33,7 +33,9 @@ Cluster::Cluster(ClusterOptions options) : options_(std::move(options)) {
   setting_.keeper = {.identity = {.cluster = cluster_id, .node = {}}, .wal = options_.wal};
   setting_.keep_revisions = options_.keep_revisions;
   setting_.probes = &probes_;
-  setting_.has_had_disk_fault = [this](NodeIndex node) { return world_ == nullptr || world_->has_suffered(node); };
+  setting_.may_fail_file_calls = [this](NodeIndex node) {
+    return world_ == nullptr || world_->may_fail_file_calls(node);
+  };
   setting_.invariants = invariants_ ? &*invariants_ : nullptr;
   setting_.chronicle = chronicle_ ? &*chronicle_ : nullptr;
   daemons_.resize(options_.founders + options_.spares, nullptr);

@@ -38,7 +38,7 @@ struct Setting {
   std::uint64_t keep_revisions = 0;
   Probes* probes = nullptr;
   Invariants* invariants = nullptr;  // null: nobody looks
-  std::function<bool(faultline::sim::NodeIndex)> has_had_disk_fault;
+  std::function<bool(faultline::sim::NodeIndex)> may_fail_file_calls;
   Chronicle* chronicle = nullptr;  // null: the run is not traced
 };
 

@@ -5,7 +5,7 @@ namespace faultline::raft::sim {
 
 void RaftDaemon::fail_disk(const Error& error) {
   setting_.probes->hit(Probe::disk_failed);
-  if (setting_.invariants != nullptr && !setting_.has_had_disk_fault(surroundings_.node()))
+  if (setting_.invariants != nullptr && !setting_.may_fail_file_calls(surroundings_.node()))
     setting_.invariants->failed_on_sound_disk(id_, error.message);
   give_up("disk failed: " + error.message);
 }

@@ -143,8 +143,8 @@ class SimWorld final : public World, public FaultPort {
   [[nodiscard]] const std::vector<std::string>& unexpected_ends() const;
   // Whether this node's disk has lost or rotted what was durable (bit flip, truncate, wipe, dropped pages): an excuse for the liveness phase.
   [[nodiscard]] bool is_rotten(NodeIndex node) const;
-  // Whether a fault has failed or damaged its disk, so that it may have a reason to end.
-  [[nodiscard]] bool has_suffered(NodeIndex node) const;
+  // Whether a fault explains a failed file call: it has failed or damaged the disk, or is killing the node.
+  [[nodiscard]] bool may_fail_file_calls(NodeIndex node) const;
   // Whether a fault makes its monotonic clock run at more than twice its rate: its timeouts end before any of the others'.
   [[nodiscard]] bool runs_fast(NodeIndex node) const;
 
