@@ -76,8 +76,13 @@ std::string loss_after(const History& history, const std::vector<reports::FaultB
 
 std::string quote_of(const SystemEvent& event) {
   if (!event.line.empty()) return "Its log says: " + reports::outside(readable_line(event.line), 300);
-  return event.log.empty() ? "It had logged nothing."
-                           : "Its last log line is: " + reports::outside(readable_line(event.log.back()), 300);
+  if (event.log.empty()) return "It had logged nothing.";
+  // An indented line continues a message, with a remedy or a stack frame.
+  const auto is_indented = [](const std::string& line) { return line.starts_with(' ') || line.starts_with('\t'); };
+  const auto message = std::find_if_not(event.log.rbegin(), event.log.rend(), is_indented);
+  if (message != event.log.rbegin() && message != event.log.rend())
+    return "Its last message begins: " + reports::outside(readable_line(*message), 300);
+  return "Its last log line is: " + reports::outside(readable_line(event.log.back()), 300);
 }
 
 Finding stall_finding(const SystemEvent& event) {

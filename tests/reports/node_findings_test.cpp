@@ -86,6 +86,14 @@ TEST(NodeFindings, WhatFollowsFromACrashIsFiledUnderIt) {
   }
 }
 
+TEST(NodeFindings, ACrashQuotesTheLastMessageAndNotItsIndentedRemedy) {
+  SystemEvent crash = event_at(5, exited, "n1", "");
+  crash.log = {"started", "cannot rename a.part", "  check the disk"};
+  EXPECT_TRUE(node_findings(History(), {crash}).at(0).sentence.ends_with("message begins: cannot rename a.part"));
+  crash.log = {"  check the disk", "gave up"};
+  EXPECT_TRUE(node_findings(History(), {crash}).at(0).sentence.ends_with("last log line is: gave up"));
+}
+
 TEST(NodeFindings, ACrashHidesNoFailureThatItDoesNotExplain) {
   SystemEvent outage = event_at(9, stalled, "n1", "");
   outage.nodes = {"n1", "n2", "n3"};
