@@ -109,6 +109,7 @@ bool Service::handle_member_change(const ExchangePtr& exchange, const gateway::H
       return url.starts_with(scheme) ? url.substr(scheme.size()) : url;
     };
     if (verb == "add") {
+      if (body.at("peerURLs").size() != 1) return refuse("raftd: a member has exactly one peer URL");
       const std::string client = address_in("clientURLs");
       const std::string text = address_in("peerURLs") + (client.empty() ? "" : "/" + client);
       if (auto address = parse_member_address(text); !address) return refuse("raftd: " + address.error().message);

@@ -39,6 +39,15 @@ Membership members_after(const Config& config, const ChangeMembers& change) {
   return target;
 }
 
+// A new leader cannot tell a node that is down from one that has yet to answer it.
+bool has_matched_majority(const std::vector<FollowerStatus>& followers, const std::vector<Member>& voters) {
+  const auto has_matched = [&](const Member& voter) {
+    const auto follower = std::ranges::find(followers, voter, &FollowerStatus::member);
+    return follower == followers.end() || follower->match > LogIndex{};
+  };
+  return static_cast<std::size_t>(std::ranges::count_if(voters, has_matched)) >= majority(voters.size());
+}
+
 }  // namespace
 
 bool Host::is_changed(const ChangeMembers& change) const {
@@ -72,6 +81,7 @@ void Host::begin_change(RequestId id, const ChangeMembers& change) {
   const bool removes_voter = target.voters.size() < config.voters.size();
   if (removes_voter && !target.voters.empty() && !has_live_majority(target.voters))
     return fail(id, kv::errors::unhealthy_cluster());
+  if (removes_voter && !target.voters.empty() && !has_matched_majority(raft_.status().followers, target.voters)) return;
   const Outcome outcome = raft_.change(target);
   pending_.at(id).handed = outcome == Outcome::accepted;
   if (outcome == Outcome::accepted || outcome == Outcome::no_own_commit) return;

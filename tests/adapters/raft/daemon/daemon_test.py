@@ -276,6 +276,12 @@ class Cluster(unittest.TestCase):
         status, text = self.cluster.ask(self.leader, '/v3/cluster/member/add', {'ID': '1', 'peerURLs': ['http://127.0.0.1:9']})
         self.assertEqual((status, json.loads(text)['code']), (412, 9))
 
+    def test_a_second_peer_url_is_refused_and_not_dropped(self):
+        urls = ['http://127.0.0.1:9', 'http://127.0.0.1:10']
+        status, text = self.cluster.ask(self.leader, '/v3/cluster/member/add', {'ID': '9', 'peerURLs': urls})
+        self.assertEqual(status, 400)
+        self.assertIn('exactly one peer URL', text)
+
     def test_a_node_that_cannot_serve_a_read_is_not_healthy_although_it_knows_a_leader(self):
         follower = next(node for node in self.cluster.founders if node != self.leader)
         self.assertEqual(self.cluster.ask(follower, '/health'), (200, '{"health":"true"}'))

@@ -413,6 +413,15 @@ TEST(Host, ALiveVoterThatTheMajorityNeedsIsNotRemovedButADeadOneIs) {
   EXPECT_EQ(failure_of(group.ask(leader, put("k", "v"))), nullptr);
 }
 
+TEST(Host, ANewLeaderDoesNotCountOnAVoterThatHasNeverAnsweredIt) {
+  Group group({});
+  const NodeId first = group.await_leader(), second = other_than(first), dead = other_than(second);
+  group.cut(dead);
+  ASSERT_EQ(failure_of(group.ask(first, Transfer{second})), nullptr);
+  EXPECT_EQ(change(group, second, Change::remove, first), "etcdserver: unhealthy cluster");
+  EXPECT_EQ(failure_of(group.ask(second, put("k", "v"))), nullptr);
+}
+
 TEST(Host, ADeadFollowerKeepsOnlyTheSnapshotThatItIsBeingSent) {
   Group group({.snapshot_entries = 20});
   const NodeId leader = group.await_leader(), dead = other_than(leader);
