@@ -92,6 +92,11 @@ void add_register_rows(Table& table) {
     ten_million.model = "register";
     table.push_back(std::move(ten_million));
   }
+  Row stale =
+      made("register, N=10,000,000",
+           {.operations = 10'000'000, .clients = 10, .mix = Mix::rw, .values = Values::unique, .bad = Bad::stale});
+  stale.model = "register";
+  table.push_back(std::move(stale));
   Row keys = made("64 keys, cas, 5 values, C=20 a key, N=2,000,000",
                   {.operations = 2'000'000, .clients = 20 * 64, .keys = 64});
   keys.compares_threads = true;
