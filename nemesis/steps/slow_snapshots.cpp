@@ -36,18 +36,19 @@ struct SnapshotWait {
                    leader + " did not commit the writes for a snapshot");
     if (has_action) stage->then([*this] { stage->start_action(stage->setting().episode.compaction, follower); });
     stage->await([*this] { return has_begun(); }, has_action ? stage->patience(3) : stage->elections(0.2));
-    stage->await([*this] { return is_held() || !has_begun(); }, stage->patience(1));
+    stage->await([*this] { return is_held() || !has_begun(); }, stage->patience(3));
     stage->then([*this, has_action] { conclude(has_action); });
   }
 
   void conclude(bool has_action) const {
-    constexpr std::uint64_t most_writes = 500;
+    // The action does nothing while the follower has not applied the write, or still finishes an earlier snapshot.
+    const std::uint64_t most_writes = has_action ? 3 : 500;
     if (is_held()) {
       return stage->tell(fmt::format("{} begins a snapshot of its own, whose {} is held.", follower, call),
                          {Changed::slow_disk, {follower}});
     }
     if (has_begun()) return stage->rule_out(fmt::format("a node's own snapshot has no call “{}”", call));
-    if (has_action || written >= most_writes)
+    if (written >= most_writes)
       return stage->rule_out("a follower made no new file with `snap` or `checkpoint` in its path");
     SnapshotWait(*this).provoke();
   }

@@ -85,7 +85,7 @@ WITNESSES = {
     'overwritten-change:plain': 'kept-config',
     'removed-voter:of-four': 'leaver-counts',
     'missed-change:snapshot': 'snapshot-without-config',
-    'unknown-leader:plain': 'unknown-leader',
+    'unknown-leader:plain': 'unknown-leader pre-vote=true',  # Otherwise the next election cures it.
     'unwritten-change:plain': 'config-before-write',
     'failed-transfer:plain': 'endless-transfer',
     'repeated-transfer:plain': 'kept-transfer',
