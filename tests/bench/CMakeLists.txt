@@ -12,7 +12,6 @@ endforeach()
 file(GLOB rows CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/checker_rows_*.cpp")
 add_executable(checker_table checker_table.cpp checker_measure.cpp checker_command.cpp ${rows} "${PROJECT_SOURCE_DIR}/adapters/cli/main/heap.cpp")
 target_link_libraries(checker_table PRIVATE faultline::checker faultline_flags fmt::fmt simdjson::simdjson Threads::Threads ${FAULTLINE_HEAP})
-target_compile_definitions(checker_table PRIVATE FAULTLINE_CHECK_PROGRAM="$<TARGET_FILE:faultline-check>")
 add_dependencies(checker_table faultline-check)
 target_include_directories(checker_table PRIVATE "${PROJECT_SOURCE_DIR}")
 

@@ -69,7 +69,8 @@ Outcome measure(const Row& row, const std::string& program) {
     const auto parsed = in_child([&] { return Outcome{.seconds_simdjson = simdjson_seconds(made)}; });
     outcome.seconds_simdjson = parsed.value_or(Outcome()).seconds_simdjson;
   }
-  const auto command = measure_command(program.empty() ? FAULTLINE_CHECK_PROGRAM : program, row, made);
+  const auto own = std::filesystem::canonical("/proc/self/exe").parent_path() / "../../bin/faultline-check";
+  const auto command = measure_command(program.empty() ? own.string() : program, row, made);
   outcome.command = command.value_or(CommandCost());
   if (!command || !program.empty())
     std::snprintf(outcome.verdict, sizeof outcome.verdict, "%s", command ? row.expected.c_str() : "crashed");
