@@ -74,15 +74,24 @@ std::string loss_after(const History& history, const std::vector<reports::FaultB
   return {};
 }
 
+// An indented line continues a message, with a remedy or a stack frame, and says little without its beginning.
+const std::string* beginning_of(const std::string& line, const std::vector<std::string>& log) {
+  const auto is_indented = [](const std::string& one) { return one.starts_with(' ') || one.starts_with('\t'); };
+  if (!is_indented(line)) return nullptr;
+  const auto found = std::find_if_not(std::find(log.rbegin(), log.rend(), line), log.rend(), is_indented);
+  return found == log.rend() || found->empty() ? nullptr : &*found;
+}
+
 std::string quote_of(const SystemEvent& event) {
-  if (!event.line.empty()) return "Its log says: " + reports::outside(readable_line(event.line), 300);
-  if (event.log.empty()) return "It had logged nothing.";
-  // An indented line continues a message, with a remedy or a stack frame.
-  const auto is_indented = [](const std::string& line) { return line.starts_with(' ') || line.starts_with('\t'); };
-  const auto message = std::find_if_not(event.log.rbegin(), event.log.rend(), is_indented);
-  if (message != event.log.rbegin() && message != event.log.rend())
-    return "Its last message begins: " + reports::outside(readable_line(*message), 300);
-  return "Its last log line is: " + reports::outside(readable_line(event.log.back()), 300);
+  if (event.line.empty() && event.log.empty()) return "It had logged nothing.";
+  const std::string& line = event.line.empty() ? event.log.back() : event.line;
+  if (const std::string* beginning = beginning_of(line, event.log)) {
+    const std::string rest = line.substr(std::min(line.find_first_not_of(" \t"), line.size()));
+    return fmt::format("Its log says: {} … {}", reports::outside(readable_line(*beginning), 200),
+                       reports::outside(rest, 150));
+  }
+  return (event.line.empty() ? "Its last log line is: " : "Its log says: ") +
+         reports::outside(readable_line(line), 300);
 }
 
 Finding stall_finding(const SystemEvent& event) {

@@ -86,10 +86,14 @@ TEST(NodeFindings, WhatFollowsFromACrashIsFiledUnderIt) {
   }
 }
 
-TEST(NodeFindings, ACrashQuotesTheLastMessageAndNotItsIndentedRemedy) {
+TEST(NodeFindings, AnIndentedLineIsQuotedWithTheBeginningOfItsMessage) {
   SystemEvent crash = event_at(5, exited, "n1", "");
   crash.log = {"started", "cannot rename a.part", "  check the disk"};
-  EXPECT_TRUE(node_findings(History(), {crash}).at(0).sentence.ends_with("message begins: cannot rename a.part"));
+  for (const char* cause : {"  check the disk", ""}) {
+    crash.line = cause;
+    EXPECT_TRUE(
+        node_findings(History(), {crash}).at(0).sentence.ends_with("says: cannot rename a.part … check the disk"));
+  }
   crash.log = {"  check the disk", "gave up"};
   EXPECT_TRUE(node_findings(History(), {crash}).at(0).sentence.ends_with("last log line is: gave up"));
 }
