@@ -9,7 +9,7 @@
 2 client 1 write 2 : 2
 3 client 0 read → 2 : 2
 ✗ client 3 read → 1 : read by process 3 (line 11) returned 1, but the register holds 2 (line 2)
-? client 3 write 9 : would make it 9; the read by process 3 (line 11) stays stuck
+? client 3 write 9 (as if it had timed out) : would make it 9; the read by process 3 (line 11) stays stuck
 These states follow from the operations of the counterexample alone, with 1 acknowledged operation taken as optional. The system may never have been in them.
 faultline check etcd_042.log --model cas-register
 </failure>
