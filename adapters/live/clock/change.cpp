@@ -112,3 +112,19 @@ Warp changed(const Warp& warp, const ClockChange& change, bool monotonic, std::i
 }
 
 }  // namespace faultline::live::clock
+
+namespace faultline::live {
+
+Result<void> check_change(const ClockChange& change) {
+  constexpr double fastest = 1000;
+  constexpr auto farthest = std::chrono::hours(24 * 365 * 10);
+  if (change.kind == ClockChange::Kind::rate && !(change.rate >= 0 && change.rate <= fastest))
+    return Error::bad_input("the rate of a clock must be between 0 and 1000");
+  if (change.kind == ClockChange::Kind::strobe && change.period < std::chrono::microseconds(1))
+    return Error::bad_input("the period of a strobing clock must be at least 1 us");
+  if (change.by > farthest || change.by < -farthest)
+    return Error::bad_input("a clock can be offset by at most 10 years");
+  return {};
+}
+
+}  // namespace faultline::live

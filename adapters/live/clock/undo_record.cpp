@@ -1,4 +1,4 @@
-// The undo record, and undoing by it.
+// The text of the record by which a clock patch is undone.
 #include <charconv>
 #include <sstream>
 
@@ -22,18 +22,6 @@ Result<ClockUndo> ClockUndo::parse(std::string_view text) {
   if (undo.pid <= 0 || undo.boot_id.empty() || undo.words.empty() || !in.eof())
     return Error::bad_input("not an undo record of a clock patch: '" + std::string(text) + "'");
   return undo;
-}
-
-Result<void> check_change(const ClockChange& change) {
-  constexpr double fastest = 1000;
-  constexpr auto farthest = std::chrono::hours(24 * 365 * 10);
-  if (change.kind == ClockChange::Kind::rate && !(change.rate >= 0 && change.rate <= fastest))
-    return Error::bad_input("the rate of a clock must be between 0 and 1000");
-  if (change.kind == ClockChange::Kind::strobe && change.period < std::chrono::microseconds(1))
-    return Error::bad_input("the period of a strobing clock must be at least 1 us");
-  if (change.by > farthest || change.by < -farthest)
-    return Error::bad_input("a clock can be offset by at most 10 years");
-  return {};
 }
 
 }  // namespace faultline::live
