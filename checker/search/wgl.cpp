@@ -8,10 +8,12 @@
 // docs/checking/search.md has an example. The parts, with their counterparts in Porcupine's `checkSingle`, are:
 //
 //   wgl_linearization.hpp   the placed operations and the model's state (`linearized`, `state`, `lift` and `unlift`)
-//   wgl_memo.hpp            the configurations that need no second visit (`cache`)
+//   wgl_memo.hpp            the configurations that need no second visit (`cache`, but entered on backtracking)
 //   `choices_` below        the stack that backtracking pops (`calls`)
-//   wgl_moves.hpp           the moves that are worth trying, where Porcupine tries every operation in flight
-//   wgl_sparing_moves.hpp   the same for a model whose steps are costly
+//   wgl_moves.hpp           the moves that the model accepts and that are worth trying, where Porcupine calls `Step`
+//                           on every operation in flight
+//   wgl_sparing_moves.hpp   the same for a model whose steps are costly. Only these postpone a move, or leave one out
+//                           and then ask for a restart.
 //
 // Registers have a WGL search of their own in register/depth_first.hpp, which knows what reads, writes and cas do. This
 // one knows a model only as a Space, and gives a second opinion on registers under `--engine generic`. Results call
@@ -45,7 +47,7 @@ class Search final : public Engine {
     run_to_next_choice();
   }
 
-  // The loop returns after about `steps` steps and can be resumed, because the search takes turns with the frontier.
+  // The loop returns after about `steps` steps and can be resumed, because the search takes turns with frontier.cpp.
   Progress advance(std::uint64_t steps) override {
     const std::uint64_t until = budget_.steps() + steps;
     while (budget_.steps() < until && !budget_.is_spent()) {
