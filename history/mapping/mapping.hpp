@@ -1,5 +1,5 @@
 // Mapping: how the fields and words of a file become those of a history. It is the language of --fields, which
-// docs/checking/histories.md describes. Each entry has Faultline's word on the left and the file's on the right:
+// docs/internals/history-files.md describes. Each entry has Faultline's word on the left and the file's on the right:
 //
 //   [OPERATION.]FIELD=PATH              key=input.key    cas.expected=args.0    value=input.*    key=-    key=table+id
 //   [OPERATION.]OUTCOME[.PATH]=WORD     info=*timeout*   absent.output.found=false

@@ -1,4 +1,4 @@
-// Description: a system under test as a TOML file says it: how a node starts, and how a client talks to it. docs/your-store/descriptions.md has the keys.
+// Description: a system under test as a TOML file says it: how a node starts, and how a client talks to it. docs/reference/descriptions.md has the keys.
 //
 // Plain data, for one choice of parameters. Texts still hold their other {placeholders}, all of which are known to be valid where they stand. Reading reports every problem at
 // once as bad input, each with FILE:LINE:COLUMN.

@@ -1,4 +1,4 @@
-// The site on a socket: HTTP/1.1, one thread, one coroutine per connection. See docs/concepts/reports.md for what it answers and refuses.
+// The site on a socket: HTTP/1.1, one thread, one coroutine per connection. See docs/internals/reports.md for what it answers and refuses.
 //
 // Bounded: 256 connections, 16 KiB of header, no request body, 30 s for a request to arrive or a piece of an answer to be taken.
 // Threads: run() uses the caller's until `stop`, which it asks ten times a second, says so.
