@@ -93,7 +93,8 @@ def unlisted_findings(data: dict[str, Any]) -> Iterator[str]:
     titles = '|'.join(re.escape(finding['title']) for finding in data['findings'])
     for check in data.get('properties', []):
         for detail in check['details']:
-            if detail.startswith('finding: ') and not re.fullmatch(rf'finding: (({titles})( \([^)]*\))?(, |$))+', detail):
+            # After a semicolon comes what the finding rests on.
+            if detail.startswith('finding: ') and not re.fullmatch(rf'finding: (({titles})( \([^)]*\))?(, |; .*|$))+', detail):
                 yield f'the check {check["id"]} cites what is not listed: {detail}'
 
 
