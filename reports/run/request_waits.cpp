@@ -5,6 +5,8 @@
 #include <set>
 #include <utility>
 
+#include <faultline/client_names.hpp>
+
 #include "history/base/refusals.hpp"
 #include "history/txn/steps.hpp"
 #include "words.hpp"
@@ -116,9 +118,10 @@ class WaitFinder {
     end_wait_if_clients_stopped(
         event, is_retry ? std::max<Duration>(ordinary_pause_, std::chrono::seconds(1)) : ordinary_pause_);
     asked_ = history_.time(event);
-    if (since_ == no_time) since_ = asked_;
+    if (since_ == no_time || (reads_insist_on_other_nodes() && was_answered(history_, request))) since_ = asked_;
     ++sent_;
     is_answerer_asked_ |= went_to_answerer(request);
+    has_only_addressed_reads_ &= is_addressed_read(request);
   }
 
   void see_answer(EventIndex event, OperationIndex request) {
@@ -133,6 +136,7 @@ class WaitFinder {
     if (last_request() > newest_answered_) since_ = asked_ = now;
     last_answer_ = event;
     is_answerer_asked_ = since_ != no_time && went_to_answerer(last_request());
+    has_only_addressed_reads_ = since_ == no_time || is_addressed_read(last_request());
   }
 
   void see_failure(EventIndex event) {
@@ -212,9 +216,15 @@ class WaitFinder {
                                        history_.operation_extra(history_.operation_of(last_answer_), "node");
   }
 
-  // Final reads may insist on one node. If that is down, they say nothing of the node that has just answered.
-  [[nodiscard]] bool waits_for_final_read_of_other_node() {
+  [[nodiscard]] bool is_addressed_read(OperationIndex request) const {
+    return !history_.extra(history_.invoked(request)).get(addressee_field).is_null() &&
+           only_observes(history_.functions()[history_.operation_function(request)]);
+  }
+
+  // Addressed and final reads may insist on a node. If that is down, they say nothing of the node that has just answered.
+  [[nodiscard]] bool reads_insist_on_other_nodes() {
     if (is_answerer_asked_ || last_answer_ == none) return false;
+    if (has_only_addressed_reads_) return true;
     if (!workload_end_) {
       workload_end_ = none;
       for (auto event = static_cast<EventIndex>(history_.size()); event-- > 0 && *workload_end_ == none;) {
@@ -226,7 +236,7 @@ class WaitFinder {
 
   void end_wait(Instant end, bool is_cut_short) {
     const RequestWait wait{since_, between(since_, end), is_cut_short};
-    if (!waits_for_final_read_of_other_node()) {
+    if (!reads_insist_on_other_nodes()) {
       if (wait.lasted >= shortest_outage) found_.unusual.push_back(wait);
       if (wait.lasted > found_.longest.lasted) found_.longest = wait;
     }
@@ -251,6 +261,7 @@ class WaitFinder {
   Instant asked_ = no_time;  // the last sign that the clients were still asking
   bool has_failed_ = false;
   bool is_answerer_asked_ = false;  // a request has gone to the node that gave the last answer
+  bool has_only_addressed_reads_ = true;
 
   RequestWaits found_;
 };

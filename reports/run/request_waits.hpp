@@ -8,7 +8,7 @@
 //   client 1              |-- write ------------------|    The others are free to ask and do not, as at the
 //   client 2  |-- write --|                                end of a run. Nothing is known of that time.
 //
-// Neither is the time in which the final reads ask only a node that is down, after another node has answered them.
+// Neither is the time in which final or addressed reads ask only a node that is down, after another node has answered.
 #pragma once
 
 #include <span>

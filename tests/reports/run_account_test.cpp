@@ -29,6 +29,12 @@ class Account : public testing::Test {
     add(sent, {.process = 7, .f = "write", .value = 1});
     add(ended, Event{.type = EventType::ok, .process = 7, .f = "write", .value = 1}.with("raft_term", term));
   }
+  void refuse_reads_addressed_to(const char* node, int from, int to) {
+    for (int ms = from; ms < to; ms += 10) {
+      add(ms, Event{.process = 1, .f = "read"}.with("to", node));
+      add(ms + 2, Event{.type = EventType::fail, .process = 1, .f = "read"}.with("node", node).with("error", "down"));
+    }
+  }
   void refuse(int from, int to) {
     for (int ms = from; ms < to; ms += 10) request(ms / 10 % 3, ms, ms + 2, EventType::fail);
   }
@@ -118,6 +124,23 @@ TEST_F(Account, FinalReadsOfADeadNodeAreNoOutageUnlessTheNodeThatAnsweredFailsTo
   EXPECT_EQ(sentences(), Sentences());
   request(0, 2005, 2007, EventType::fail, "read");
   EXPECT_EQ(sentences(), Sentences{"No read succeeded for at least 3.59 s."});
+}
+
+TEST_F(Account, FinalReadsOfADeadNodeAreNoOutageIfTheOthersAnswerWhenTheyAreAskedAgain) {
+  serve(0, 1000);
+  step("heal-all", 1000, 1010);
+  for (int ms = 1100; ms < 1400; ms += 10) request(0, ms, ms + 2, EventType::ok, "read");
+  for (int ms = 1400; ms < 5000; ms += 10) request(1, ms, ms + 2, EventType::fail, "read");
+  request(0, 5000, 5002, EventType::ok, "read");
+  EXPECT_EQ(sentences(), Sentences());
+}
+
+TEST_F(Account, ReadsThatAreAddressedToADeadNodeAreNoOutageUnlessOtherReadsFailToo) {
+  for (int ms = 0; ms < 1000; ms += 10) request(0, ms, ms + 2, EventType::ok, "read");
+  refuse_reads_addressed_to("n2", 1000, 5000);
+  EXPECT_EQ(sentences(), Sentences());
+  request(2, 2005, 2007, EventType::fail, "read");
+  EXPECT_EQ(sentences(), Sentences{"No read succeeded for at least 3.99 s."});
 }
 
 TEST_F(Account, AnOutageContinuesWhenRequestsStillFailAfterTheLastHealing) {
