@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [debian-12, debian-13, stand-ins, kernel, deterministic, benchmarks]
+        part: [debian-12, debian-13, stand-ins, edit, kernel, deterministic, benchmarks]
     container:
       image: debian:12
       # --init reaps the daemons that the tests kill; /dev shows new loop devices.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "mapping/vocabulary.hpp"
+#include "words.hpp"
 
 namespace faultline {
 namespace {

@@ -9,7 +9,7 @@ from as_a_user import ROOT, AsAUser
 
 SCRIPTS = ['tests/install/bare-root', 'tests/install/stand-ins', 'tests/kernel/run', 'tests/bench/deterministic', 'tests/bench/page',
            'tests/bench/registers', 'tests/bench/recorded', 'tests/bench/maelstrom', 'tests/bench/protocols']
-PARTS = ['debian-12', 'debian-13', 'stand-ins', 'kernel', 'deterministic', 'benchmarks']
+PARTS = ['debian-12', 'debian-13', 'stand-ins', 'edit', 'kernel', 'deterministic', 'benchmarks']
 TESTS = ['bare-root bookworm', 'bare-root trixie', 'stand-ins build/bench/bin/faultline', 'run build/quick', 'SEEDS=15 deterministic', 'page',
          'registers', 'recorded', 'maelstrom', 'protocols 2000']
 

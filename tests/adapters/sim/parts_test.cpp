@@ -5,6 +5,7 @@
 #include <adapters/sim/queue.hpp>
 #include <history/base/glob.hpp>
 
+#include <faultline/rng.hpp>
 #include <faultline/sim/options.hpp>
 
 #include <map>
