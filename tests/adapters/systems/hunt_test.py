@@ -235,7 +235,7 @@ time-limit = "1s"
         self.expect('faultline campaign c.toml --budget 0s', 64, '--budget must be more than 0s')
 
     def test_a_table_that_only_sounds_like_a_built_in_target_gets_a_warning(self):
-        for plan in ('matrix = { target = "Etcd-new", seeds = "1..1" }', 'hunt = { target = "Etcd-new" }'):
+        for plan in ('matrix = { target = "Etcd-new", nemesis = "none", seeds = "1..1" }', 'hunt = { target = "Etcd-new" }'):
             for keys, is_warned in (('rate = "50/s"', True), ('system = "system.toml"', False)):
                 self.write('c.toml', f'name = "c"\ntargets.Etcd-new = {{ {keys} }}\n{plan}\n')
                 self.sh('faultline campaign c.toml --dry-run')
