@@ -3,6 +3,7 @@
 
 usage: campaign_test.py FAULTLINE killed|interrupted|replaced|told|remembered|shards|full_disk|versions
 """
+import atexit
 import json
 import os
 import pathlib
@@ -32,8 +33,10 @@ class Bench:
         self.environment['FAULTLINE_STATE'] = str(self.folder / 'state')
 
     def start(self, *words):
-        return subprocess.Popen([self.binary, *map(str, words)], env=self.environment, cwd=self.folder, stdin=subprocess.DEVNULL,
-                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        process = subprocess.Popen([self.binary, *map(str, words)], env=self.environment, cwd=self.folder, stdin=subprocess.DEVNULL,
+                                   stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        atexit.register(process.terminate)  # if the test fails
+        return process
 
     def run(self, *words):
         process = self.start(*words)
@@ -152,7 +155,7 @@ seeds = "1..20"
     process = bench.start('campaign', bench.campaign, '--out', 'told')
     page = bench.folder / 'told' / 'index.html'
     deadline = time.monotonic() + LIMIT
-    while not page.exists() or 'so far' not in page.read_text():
+    while not page.exists() or 'Still running; so far' not in page.read_text():
         assert time.monotonic() < deadline and process.poll() is None, process.communicate()[0]
         time.sleep(0.02)
     done = bench.lines('told')
