@@ -10,8 +10,8 @@
 #include <atomic>
 #include <cstring>
 
-#include "change.hpp"
 #include "patch.hpp"
+#include "segments.hpp"
 #include "stub.hpp"
 #include "table.hpp"
 

@@ -13,8 +13,8 @@
 #include <thread>
 #include <utility>
 
-#include "change.hpp"
 #include "family.hpp"
+#include "segments.hpp"
 #include "table.hpp"
 
 namespace faultline::live {

@@ -12,7 +12,7 @@
 #include <thread>
 #include <utility>
 
-#include "change.hpp"
+#include "segments.hpp"
 #include "table.hpp"
 
 namespace faultline::live::clock {

@@ -6,7 +6,7 @@
 #include <thread>
 #include <vector>
 
-#include "change.hpp"
+#include "segments.hpp"
 
 namespace faultline::live::clock {
 namespace {

@@ -14,8 +14,8 @@
 #include <string_view>
 #include <vector>
 
-#include "change.hpp"
 #include "process.hpp"
+#include "segments.hpp"
 #include "table.hpp"
 
 namespace faultline::live::clock {

@@ -1,5 +1,5 @@
 // The arithmetic of a bent clock, in the harness and in the very code that runs in other processes.
-#include "adapters/live/clock/change.hpp"
+#include "adapters/live/clock/segments.hpp"
 
 #include <gtest/gtest.h>
 #include <sys/mman.h>

@@ -1,4 +1,4 @@
-#include "change.hpp"
+#include "segments.hpp"
 
 #include <algorithm>
 #include <cmath>
