@@ -122,7 +122,12 @@ void SituationWatch::delivered(const Sent& sent, Instant now) {
   if (!sent.model) return;
   const ModelMessage& message = *sent.model;
   Node& node = node_at(message.to);
-  const Circumstances circumstances{.is_sending = now <= node.sends_until, .has_waiting_client = !node.clients.empty()};
+  // A request for its vote may have deposed it, although the reply has not been read.
+  const bool is_challenged = std::ranges::any_of(node.requests, [&node](const Arrival& open) {
+    return open.message->kind == RaftMessage::Kind::vote && open.message->term > node.as_delivered.term;
+  });
+  const Circumstances circumstances{.is_sending = now <= node.sends_until && !is_challenged,
+                                    .has_waiting_client = !node.clients.empty()};
   Arrival arrival{.message = sent.model,
                   .request = sent.request,
                   .circumstances = circumstances,

@@ -291,6 +291,13 @@ TEST_F(SeemingSituation, AFormerLeaderMayHaveEntriesThatItNeverSent) {
   EXPECT_FALSE(met().contains("append-beyond-log"));
 }
 
+TEST_F(SeemingSituation, AnUnansweredRequestForItsVoteMayHaveDeposedALeader) {
+  elect(0, 1, 1);
+  deliver(send(2, 0, vote(2)));
+  ask(2, 0, append(2, {}));
+  EXPECT_FALSE(met().contains("append-at-leader"));
+}
+
 TEST_F(SeemingSituation, ANewMemberUnderAnOldNameHasAcknowledgedNothing) {
   replicate();
   hand_over(ask(0, 1, append(1, {1, 4})), 1);
