@@ -170,6 +170,16 @@ void Scenario::campaign(const Node& candidate, const Node& voter) {
   });
 }
 
+void Scenario::await_lone_candidate(const Node& node) {
+  add([=](Stage& stage) {
+    const auto has_asked = std::make_shared<bool>();
+    stage.filter().set_observer([=](const Message& message, Fate) {
+      if (message.from == *node && may_ask_for_vote(message)) *has_asked = true;
+    });
+    stage.await([=] { return *has_asked; }, stage.elections(3), [&stage](bool) { stage.filter().set_observer({}); });
+  });
+}
+
 Node Scenario::await_candidate(const Group& candidates) {
   Node candidate;
   add([=](Stage& stage) {

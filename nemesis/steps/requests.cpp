@@ -183,6 +183,41 @@ void Scenario::check_clients_wait(const Node& deposed) {
   });
 }
 
+// A node may answer with a timeout because of what it hears, and has then been tested. Its status tells the two apart.
+void Scenario::reconnect_while_clients_wait(const Node& deposed) {
+  check_clients_wait(deposed);
+  add([=, reconnecting = take_steps_of([&] { talk_all(); })](Stage& stage) {
+    const auto clients = stage.state().waiting_clients;
+    const auto has_heard = [=, &stage, term = stage.term(*deposed), commit = stage.commit(*deposed)] {
+      return stage.poll(*deposed).term > term || stage.commit(*deposed) > commit;
+    };
+    const auto has_timed_out = [=, before = clients->timed_out] { return clients->timed_out > before; };
+    take(reconnecting, stage);
+    if (clients->waiting == 0 || !stage.status(*deposed).term) return;
+    stage.await([=] { return has_heard() || has_timed_out(); }, stage.patience(12),
+                [=, &stage](bool) {
+                  if (!has_timed_out()) return;
+                  stage.look(*deposed);
+                  stage.then([=, &stage] {
+                    if (!has_heard())
+                      stage.doubt("a client timed out before " + *deposed + " had heard of its successor");
+                  });
+                });
+  });
+}
+
+void Scenario::while_clients_wait(const Node& deposed, const std::function<void()>& steps) {
+  add([=](Stage& stage) { stage.let_react(*deposed); });  // Answers to the steps before may be on their way.
+  add([=, taken = take_steps_of(steps)](Stage& stage) {
+    const auto clients = stage.state().waiting_clients;
+    const int before = clients->timed_out;
+    take(taken, stage);
+    stage.then([=, &stage] {
+      if (clients->timed_out > before) stage.doubt("a client that waited at " + *deposed + " timed out too early");
+    });
+  });
+}
+
 void Scenario::expect_no_acknowledgement() {
   add([](Stage& stage) {
     if (stage.state().waiting_clients->acknowledged > 0)

@@ -181,6 +181,8 @@ class Scenario {
   Node await_leader(const Group& group);
   // For a while only the candidate's requests and their answers arrive. It may win or lose.
   void campaign(const Node& candidate, const Node& voter);
+  // The node is cut off. Waits briefly for its request for a vote, the only message that shows where its log ends.
+  void await_lone_candidate(const Node& node);
   // Both are candidates in one term, and their requests to the voter are held. The two may swap their parts, so that
   // `second` has asked last. It then still waits for its answer if `first` does.
   void await_rivals(const Node& first, const Node& second, const Node& voter);
@@ -219,6 +221,10 @@ class Scenario {
   void offer_and_wait(const Node& leader, int count = 1);
   // Sees whether the clients of the last offer have outlasted their leader's term.
   void check_clients_wait(const Node& deposed);
+  // Opens all links. The test is not reached if one of those clients times out before their node hears of its successor.
+  void reconnect_while_clients_wait(const Node& deposed);
+  // The test is not reached if one of them times out during these steps.
+  void while_clients_wait(const Node& deposed, const std::function<void()>& steps);
   // The test does not pass if the last offer has been acknowledged, even if no harm follows.
   void expect_no_acknowledgement();
   // What a deposed leader tells its waiting clients is another rule's matter. carry_on() implies this.
@@ -316,6 +322,8 @@ class Scenario {
   // The steps follow unless the follower has been sent a part of a snapshot, or is in a moment.
   // REQUIRES: messages to it are selected.
   void unless_sent_snapshot(const Node& follower, const std::function<void()>& steps);
+  // The test is not reached if the follower was sent a snapshot so far. REQUIRES: a step has watched its messages.
+  void expect_no_snapshot(const Node& follower);
   // As await_catch_up(). The steps follow only if the messages show that the follower was sent a snapshot.
   void await_catch_up_by_entries(const Node& follower, const Node& leader, const std::function<void()>& otherwise);
 

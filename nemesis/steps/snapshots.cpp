@@ -248,6 +248,13 @@ void Scenario::unless_sent_snapshot(const Node& follower, const std::function<vo
   });
 }
 
+void Scenario::expect_no_snapshot(const Node& follower) {
+  add([=](Stage& stage) {
+    if (stage.filter().seen().snapshots_to(*follower) > 0)
+      stage.doubt(*follower + " was sent a snapshot instead of the entries");
+  });
+}
+
 void Scenario::await_catch_up_by_entries(const Node& follower, const Node& leader,
                                          const std::function<void()>& otherwise) {
   const std::vector<Step> awaiting = take_steps_of([&] { await_catch_up(follower, leader); });

@@ -62,6 +62,18 @@ class ClientWitnesses(Rows):
     def test_each_fails_on_a_typical_store(self):
         self.fail_each(self.typical(), OPERATIONS | RESENT_WRITES | {'replaced-write:snapshots-3': 'swept-waiter'})
 
+    def test_clients_that_time_out_between_the_snapshots_test_nothing(self):
+        system = self.described()
+        # A node's second snapshot in one term takes as long as the server lets a write wait.
+        self.write('described/snapshot', """term=$(curl -fsS --noproxy '*' "http://$1/status" | grep -o '"term":[0-9]*')
+            mkdir "$2/$term" || sleep 1.5
+            exec curl -fsS --noproxy '*' -X POST "http://$1/snapshot"
+            """)
+        self.edit('described/system.toml', '{ http = "POST /snapshot" }, within = "2s"', '["sh", "./snapshot", "{client}", "{data}"], within = "5s"')
+        options = '--set mistake=swept-waiter --set leader-only=true --test replaced-write:snapshots-3 --budget 25s'
+        result = json.loads(self.sh(f'faultline suite {system} {options} --json --quiet', 2))
+        self.assertIn('timed out too early', result['tests'][0]['variants'][0]['detail'])
+
     def test_a_long_backlog_shows_on_a_typical_store(self):
         self.fail_each(self.typical() + ' --set snapshot-every=1000', {'new-leader-read:throughout+backlog-60+restart': 'read-during-apply'})
 

@@ -46,10 +46,13 @@ void local_answer(Scenario& t) {
 
 // A node may forget at a later snapshot what it still owes a client, or give that client's position to another entry.
 void take_further_snapshots(Scenario& t, const Node& old, const Node& leader) {
-  for (int taken = 1; taken < t.number("snapshots"); ++taken) {
-    t.write_for_snapshot(leader, {leader, old});
-    t.await_catch_up(old, leader);
-  }
+  if (t.number("snapshots") < 2) return;
+  t.while_clients_wait(old, [&] {
+    for (int taken = 1; taken < t.number("snapshots"); ++taken) {
+      t.write_for_snapshot(leader, {leader, old});
+      t.await_catch_up(old, leader);
+    }
+  });
 }
 
 bool has_snapshots(Scenario& t) { return t.has("snapshot") || t.number("snapshots") > 0; }
@@ -72,8 +75,7 @@ void replaced_write(Scenario& t) {
   }
   t.write(leader, 3);  // Other writes now have those indexes.
   if (has_snapshots(t)) t.outgrow(leader, old);
-  t.check_clients_wait(old);
-  t.talk_all();
+  t.reconnect_while_clients_wait(old);
   t.await_catch_up(old, leader);
   take_further_snapshots(t, old, leader);
 }
@@ -85,9 +87,8 @@ void surviving_write(Scenario& t) {
   t.hold_after(1, {old, a, std::bind_front(offer, &t, old, 1)});
   const Node leader = t.carry_on({a, b});
   if (has_snapshots(t)) t.outgrow(leader, old);
-  t.check_clients_wait(old);
   t.lose_held();
-  t.talk_all();
+  t.reconnect_while_clients_wait(old);
   t.await_catch_up(old, leader);
   take_further_snapshots(t, old, leader);
 }

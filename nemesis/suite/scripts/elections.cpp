@@ -16,6 +16,7 @@ void ask_after_replication(Scenario& t, const Node& winner, const Node& rival, c
   t.replicate_once(winner, voter);
   // A leader that has kept its log sends entries instead, and this then rules the variant out.
   if (t.has("install")) t.unless_sent_snapshot(voter, [&] { t.await_kept({MessageKind::snapshot, winner, voter}); });
+  if (t.has("truncation")) t.expect_no_snapshot(voter);
   t.expect_term_of_kept(std::strong_ordering::equal);
   t.deliver();
   t.resume_link(voter, rival);

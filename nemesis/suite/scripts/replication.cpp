@@ -160,8 +160,10 @@ void return_with_newer_tail(Scenario& t) {
   t.elect(heir, {x, y});
   const Scenario::Messages snapshots{MessageKind::snapshot, heir, rival};
   t.keep_every(snapshots);
-  t.talk({heir, x, y, rival});
+  t.talk({heir, x, y});
   t.start(rival);
+  t.await_lone_candidate(rival);  // As a leader it may have sent only the first of its entries.
+  t.talk({heir, x, y, rival});
   t.await_kept(snapshots);
   t.release_kept();
   t.await_catch_up(rival, heir);
