@@ -352,6 +352,7 @@ Topic election_tests() {
        .advice = "Look at where a follower checks the term of a request, and at whether its own term is durable.",
        .variants = {"plain", "power", "pause+restart", "snapshot"},
        .script = old_leader,
+       .harms = {Harm::wrong_data, Harm::crash, Harm::lag, Harm::lost_term},
        .is_fundamental = true,
        .minor_variants = {"snapshot"}},
       {.name = "minority",

@@ -15,7 +15,7 @@ TestNames tests_of_storage(RaftRule rule, Interruption interruption) {
   if (interruption == Interruption::disk_error) return {"failed-write", "unwritten-change"};
   if (rule == RaftRule::one_vote) return {"forgotten-vote"};
   if (rule == RaftRule::up_to_date_vote && interruption == Interruption::restart)
-    return {"restart", "shorter-log", "older-log", "synced-compaction", "synced-truncation"};
+    return {"restart", "shorter-log", "older-log", "synced-compaction", "synced-truncation", "late-snapshot"};
   TestNames tests{"synced-write", "synced-compaction", "synced-truncation", "torn-write"};
   if (rule == RaftRule::term_stays || rule == RaftRule::old_term_refused) tests = {"forgotten-vote", "old-leader"};
   tests.insert(tests.begin(), interruption == Interruption::restart ? "restart" : "power-loss");
@@ -46,7 +46,9 @@ TestNames tests_of(const RuleViolation& violation) {
     case up_to_date_vote:
       if (how == "late-append") return {"late-append", "late-catch-up", "shorter-log", "older-log"};
       if (how == "late-snapshot") return {"late-snapshot", "shorter-log", "older-log"};
-      return how.empty() ? TestNames{"shorter-log", "older-log"} : TestNames{"older-log"};
+      if (!how.empty()) return {"older-log"};
+      // A voter that has not kept what it acknowledged compares the logs correctly, and breaks this rule all the same.
+      return {"shorter-log", "older-log", "late-append", "late-catch-up", "late-snapshot"};
     case old_term_refused: return {how.empty() ? "old-leader" : ""};
     case commit_majority:
       return {"lost-at-commit", "minority",      "old-acknowledgement", "stale-tail",

@@ -99,6 +99,19 @@ TEST(SuiteRules, APowerLossBetweenTheMessagesPointsToTheStorage) {
   EXPECT_EQ(suite.problems(), "power-loss");
 }
 
+TEST(SuiteRules, AVoteForAShorterLogFailsTheTestOfALateMessageOnlyIfNoOtherShowsIt) {
+  using enum RuleViolation::Interruption;
+  for (const auto& [late, general, interruption] :
+       {std::tuple("late-append", "shorter-log", nothing), std::tuple("late-snapshot", "restart", restart)}) {
+    for (const std::string also : {late, general}) {
+      FakeSuite suite{
+          .names = {general, late}, .breaking = {late, also}, .violation = {"up-to-date-vote", interruption}};
+      EXPECT_EQ(suite.play(correct), 1);
+      EXPECT_EQ(suite.problems(), also);
+    }
+  }
+}
+
 TEST(SuiteRules, LogsThatDifferWithoutAFaultBlockTheOtherTests) {
   FakeSuite suite{.names = {"concurrent-writes", "figure-8"},
                   .breaking = {"concurrent-writes"},
