@@ -18,6 +18,7 @@ TestNames tests_of_storage(RaftRule rule, Interruption interruption) {
     return {"restart", "shorter-log", "older-log", "synced-compaction", "synced-truncation", "late-snapshot"};
   TestNames tests{"synced-write", "synced-compaction", "synced-truncation", "torn-write"};
   if (rule == RaftRule::term_stays || rule == RaftRule::old_term_refused) tests = {"forgotten-vote", "old-leader"};
+  if (rule == RaftRule::entries_stay && interruption == Interruption::restart) tests.emplace_back("late-snapshot");
   tests.insert(tests.begin(), interruption == Interruption::restart ? "restart" : "power-loss");
   return tests;
 }

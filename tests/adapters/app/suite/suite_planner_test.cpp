@@ -99,13 +99,14 @@ TEST(SuiteRules, APowerLossBetweenTheMessagesPointsToTheStorage) {
   EXPECT_EQ(suite.problems(), "power-loss");
 }
 
-TEST(SuiteRules, AVoteForAShorterLogFailsTheTestOfALateMessageOnlyIfNoOtherShowsIt) {
+TEST(SuiteRules, AMissingEntryFailsTheTestOfALateMessageOnlyIfNoOtherShowsIt) {
   using enum RuleViolation::Interruption;
-  for (const auto& [late, general, interruption] :
-       {std::tuple("late-append", "shorter-log", nothing), std::tuple("late-snapshot", "restart", restart)}) {
+  for (const auto& [late, general, rule, interruption] :
+       {std::tuple("late-append", "shorter-log", "up-to-date-vote", nothing),
+        std::tuple("late-snapshot", "restart", "up-to-date-vote", restart),
+        std::tuple("late-snapshot", "restart", "entries-stay", restart)}) {
     for (const std::string also : {late, general}) {
-      FakeSuite suite{
-          .names = {general, late}, .breaking = {late, also}, .violation = {"up-to-date-vote", interruption}};
+      FakeSuite suite{.names = {general, late}, .breaking = {late, also}, .violation = {rule, interruption}};
       EXPECT_EQ(suite.play(correct), 1);
       EXPECT_EQ(suite.problems(), also);
     }
