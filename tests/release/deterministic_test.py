@@ -76,7 +76,7 @@ class Deterministic(AsAUser):
         self.expect(f'cd far; PATH=/usr/bin HOME=$PWD away/bin/faultline replay run {options}', 1, f'using the recorded kernel.*{SAME}')
 
     def test_a_failure_replays_from_another_installation_and_a_cut_history_is_reported(self):
-        self.expect(STALE, 1, r'setup .*run .*1\. .*is cut off')
+        self.expect(STALE, 1, r'run .*of virtual time .*check .*1\. .*is cut off')
         self.replay_elsewhere()
         self.expect('cd far; sed -i \'$d\' run/history.jsonl; away/bin/faultline replay run', 3, 'were cut, changed or removed .*: history.jsonl')
         self.assertNotIn(SAME, self.said)

@@ -47,7 +47,8 @@ Result<void> settle_deterministic(Settings& settings, runner::RunConfig& config)
   faults.schedule = std::move(schedule).value();
   settings.set("prepare-for", join(faults.prepared, ","));
   settings.set("nemesis", join(faults.packages, ","));
-  settings.unset("actions");
+  // The schedule now stands for these. A replay drops them, and its guest must get the same options.
+  for (const char* name : option_names("actions", "clock-skew")) settings.unset(name);
   return {};
 }
 
