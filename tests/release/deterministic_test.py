@@ -76,7 +76,7 @@ class Deterministic(AsAUser):
         self.expect(f'cd far; PATH=/usr/bin HOME=$PWD away/bin/faultline replay run {options}', 1, f'using the recorded kernel.*{SAME}')
 
     def test_a_failure_replays_from_another_installation_and_a_cut_history_is_reported(self):
-        self.expect(STALE, 1, r'run .*of virtual time .*check .*1\. .*is cut off')
+        self.expect(STALE, 1, r'seed 1 .*check .*1\. .*is cut off')
         self.replay_elsewhere()
         self.expect('cd far; sed -i \'$d\' run/history.jsonl; away/bin/faultline replay run', 3, 'were cut, changed or removed .*: history.jsonl')
         self.assertNotIn(SAME, self.said)
@@ -144,7 +144,7 @@ class Deterministic(AsAUser):
     def test_a_guest_that_dies_leaves_its_console(self):
         self.write('s.toml', 'node.start = ["python3", "-c", "import ctypes; ctypes.CDLL(None).reboot(0x4321fedc)"]\nclient.run = ["cat"]\n')
         self.expect(f'{RUN} --system s.toml --nemesis none --nodes 1', 3, "the guest's kernel ended.*see console.log and kernel.log")
-        self.assertIn('setup', self.read('runs/latest/console.log'))
+        self.assertRegex(self.read('runs/latest/console.log'), r'^seed \d+ ')
         self.assertIn('System halted', self.read('runs/latest/kernel.log'))
 
     def test_doctor_reports_a_kernel_that_does_not_boot_and_a_missing_source(self):
