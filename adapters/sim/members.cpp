@@ -99,7 +99,8 @@ void Engine::retire(NodeIndex index) {
   doom(index, Happening::Kind::killed, "removed from the cluster", PowerLoss::keep, 0);
   node.image.wipe();
   node.is_emptied = true;
-  node.is_rotten = node.has_suffered = false;
+  node.is_rotten = false;
+  if (node.disk_faults.empty()) node.has_suffered = false;  // Otherwise they also strike the next member.
 }
 
 // What the administrator does about a member that will have nothing to do with its wiped or rotten disk: it makes way for a new one. It may
