@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "adapters/live/clock/x86_64/process.hpp"
+#include "adapters/live/clock/injection/process.hpp"
 #include "support.hpp"
 
 namespace faultline::live {

@@ -12,7 +12,7 @@
 #include <faultline/live/clock.hpp>
 #include <faultline/rng.hpp>
 
-#include "adapters/live/clock/x86_64/patch.hpp"
+#include "adapters/live/clock/injection/patch.hpp"
 #include "etcd.hpp"
 #include "support.hpp"
 #include "tests/support/requirements.hpp"

@@ -14,7 +14,7 @@
 
 #include <faultline/rng.hpp>
 
-#include "adapters/live/clock/x86_64/stub.hpp"
+#include "adapters/live/clock/injection/stub.hpp"
 
 namespace faultline::live::clock {
 namespace {

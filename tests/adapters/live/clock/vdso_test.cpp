@@ -1,4 +1,4 @@
-#include "adapters/live/clock/x86_64/vdso.hpp"
+#include "adapters/live/clock/injection/vdso.hpp"
 
 #include <elf.h>
 #include <gtest/gtest.h>
@@ -12,9 +12,9 @@
 
 #include <faultline/rng.hpp>
 
-#include "adapters/live/clock/x86_64/patch.hpp"
-#include "adapters/live/clock/x86_64/process.hpp"
-#include "adapters/live/clock/x86_64/stub.hpp"
+#include "adapters/live/clock/injection/patch.hpp"
+#include "adapters/live/clock/injection/process.hpp"
+#include "adapters/live/clock/injection/stub.hpp"
 #include "tests/support/paths.hpp"
 
 namespace faultline::live::clock {
