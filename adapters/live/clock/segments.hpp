@@ -1,11 +1,11 @@
-// What a change of a clock does to the list of its segments: pure arithmetic on pages.hpp.
+// What a change of a clock does to the list of its segments: pure arithmetic on warp.hpp.
 #pragma once
 
 #include <cstdint>
 
 #include <faultline/live/clock.hpp>
 
-#include "pages.hpp"
+#include "warp.hpp"
 
 namespace faultline::live::clock {
 

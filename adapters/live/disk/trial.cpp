@@ -58,8 +58,8 @@ Result<void> try_it(DiskSupervisor& supervisor, const fs::path& file) {
 }  // namespace
 
 Result<bool> disk_faults_work() {
-#if !defined(__x86_64__)
-  return Error::environment("supervised disk faults need x86-64",
+#if !defined(__x86_64__) && !defined(__aarch64__)
+  return Error::environment("supervised disk faults need x86-64 or arm64",
                             "use --set nemesis.power.mechanism=image as root, or `faultline sim`");
 #endif
   std::error_code error;

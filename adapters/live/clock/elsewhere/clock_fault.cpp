@@ -1,10 +1,11 @@
-// On other processors than x86-64 no process is patched, so there never is a ClockFault.
+// On other processors than x86-64 and arm64 no process is patched, so there never is a ClockFault.
 #include <faultline/live/clock.hpp>
 
 namespace faultline::live {
 
 Result<void> clock_faults_work() {
-  return Error::environment("clock faults of live processes need x86-64", "use clock faults in `faultline sim`");
+  return Error::environment("clock faults of live processes need x86-64 or arm64",
+                            "use clock faults in `faultline sim`");
 }
 Result<bool> undo_clock_patch(const ClockUndo&) { return false; }
 

@@ -1,4 +1,4 @@
-// On other processors than x86-64 no process is patched, so there never is a ClockTracer.
+// On other processors than x86-64 and arm64 no process is patched, so there never is a ClockTracer.
 #include <faultline/live/clock_tracer.hpp>
 
 namespace faultline::live {

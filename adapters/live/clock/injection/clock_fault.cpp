@@ -30,7 +30,7 @@ struct ClockFault::Impl {
   Site site;
   PagesView pages;
   bool patched = false;
-  std::size_t parts_lost = 0;  // resuming parts that a thread may still need
+  std::size_t trampolines_lost = 0;  // those that a thread may still need
   Duration stop_time{};
 
   [[nodiscard]] std::string who() const { return "process " + std::to_string(site.undo.pid); }
@@ -63,43 +63,29 @@ struct ClockFault::Impl {
   Result<void> restore();
 };
 
-namespace {
-
-// Where the resuming part of this number begins in the code page; nullopt: there are not so many.
-std::optional<std::size_t> resuming_part(std::size_t number) {
-  const StubOffsets offsets = stub_offsets();
-  constexpr std::size_t alignment = 64;
-  const auto aligned = [](std::size_t size) { return (size + alignment - 1) / alignment * alignment; };
-  const std::size_t size = aligned(offsets.trampoline_end - offsets.trampoline);
-  const std::size_t begin = aligned(stub_code().size()) + number * size;
-  if (begin + size > sizeof(Pages::code)) return std::nullopt;
-  return begin;
-}
-
-}  // namespace
-
 // In a tracer thread.
 Result<void> ClockFault::Impl::probe() {
-  const auto part = resuming_part(parts_lost);
-  if (!part) return Error::environment(who() + " did not answer in time when its clocks were read", "restart it");
+  if (trampolines_lost == std::size(pages->trampolines))
+    return Error::environment(who() + " did not answer in time when its clocks were read", "restart it");
   auto thread = Borrowed::any_of(site.undo.pid);
   if (!thread) return thread.error();
   if (!has_pages(site.undo))
     return Error::environment(who() + " has executed another program since its clocks were skewed",
                               "apply the clock fault again");
-  const StubOffsets offsets = stub_offsets();
-  const auto code = stub_code().subspan(offsets.trampoline, offsets.trampoline_end - offsets.trampoline);
-  const SavedRegisters saved = thread.value().saved();
-  std::memcpy(pages->code + *part, code.data(), code.size());
-  std::memcpy(pages->code + *part + (offsets.saved - offsets.trampoline), &saved, sizeof saved);
-  const std::uint64_t resume = site.pages + *part + (offsets.resume - offsets.trampoline);
-  std::memcpy(pages->scratch.stack + sizeof pages->scratch.stack - sizeof resume, &resume, sizeof resume);
+  const ThreadState& state = thread.value().state();
+  const auto resuming = trampoline(state, smallest_page);
+  char* const place = reinterpret_cast<char*>(pages->trampolines[trampolines_lost]);
+  std::memcpy(place, resuming.data(), resuming.size());
+  __builtin___clear_cache(place, place + resuming.size());
+  const std::uint64_t resume = site.pages + trampolines_lost * smallest_page + system_call_size;
+  const Registers at_probe =
+      moved_to(state.registers, site.pages + offsetof(Pages, code) + stub_offsets().probe, site.pages + sizeof(Pages));
   std::uint64_t* generation = &pages->scratch.generation;
   const std::uint64_t before = *generation;
   const auto ran = thread.value().run(
-      site.pages + offsets.probe, site.pages + sizeof(Pages) - sizeof resume,
+      with_argument(at_probe, 0, resume), {site.pages, site.pages + offsetof(Pages, parameters)},
       [&] { return __atomic_load_n(generation, __ATOMIC_ACQUIRE) != before; }, std::chrono::seconds(5));
-  if (!ran || !ran.value()) ++parts_lost;
+  if (!ran || !ran.value()) ++trampolines_lost;
   if (!ran) return ran.error();
   return thread.value().give_back();
 }
@@ -110,7 +96,9 @@ Result<Duration> ClockFault::Impl::judge(Probe probe, const Warp& warp) const {
   const Sample& s = *std::min_element(std::begin(samples), std::end(samples), [](const Sample& a, const Sample& b) {
     return a.after - a.before < b.after - b.before;
   });
-  const auto [low, high] = std::minmax({seen_at(warp, s.before), seen_at(warp, s.after)});
+  const std::int64_t offset = probe == probe_mono ? site.namespace_offsets.clocks[CLOCK_MONOTONIC] : 0;
+  const auto expected = [&](std::int64_t t) { return std::max<std::int64_t>(seen_at(warp, t - offset) + offset, 0); };
+  const auto [low, high] = std::minmax({expected(s.before), expected(s.after)});
   const std::int64_t slack = Duration(tolerance).count();
   const std::int64_t least = probe == probe_time ? low / second * second : low;
   if (s.seen > least - slack && s.seen < high + slack) return Duration(s.seen - s.before - (s.after - s.before) / 2);

@@ -204,11 +204,11 @@ std::string ClockTracer::unadjusted_waits() const {
   return impl_->family.unadjusted_waits();
 }
 
-// User-mode Linux, the kernel of deterministic runs, is known by its 512 GiB of addresses, which end with the vDSO.
 Result<void> clock_tracing_works() {
   static const auto vdso = clock::find_vdso(::getpid());
   if (!vdso) return vdso.error();
-  if (vdso.value().end >> 38 == 1) return Error::environment("nodes are not traced in a deterministic run");
+  if (clock::is_user_mode_linux(vdso.value(), clock::native_instructions()))
+    return Error::environment("nodes are not traced in a deterministic run");
   return {};
 }
 

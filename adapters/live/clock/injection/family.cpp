@@ -1,6 +1,7 @@
 #include "family.hpp"
 
 #include <sys/ptrace.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -14,6 +15,7 @@
 
 #include "segments.hpp"
 #include "table.hpp"
+#include "time_namespace.hpp"
 
 namespace faultline::live::clock {
 namespace {
@@ -48,6 +50,13 @@ std::int64_t deadline_for_kernel(const AbsoluteWait& wait, const Warp& warp, std
   if (wait.kind != AbsoluteWait::Kind::posix_timer || reached_at(warp, deadline, now) != never)
     return true_deadline(warp, deadline, now);
   return now + std::min(deadline - seen_at(warp, now), never - now);
+}
+
+// `pages` is null for a thread whose parent has not reported it yet.
+std::int64_t namespace_offset(pid_t tid, const Pages* pages, clockid_t clock) {
+  if (pages != nullptr) return pages->parameters.namespace_offsets.clocks[clock];
+  const auto offsets = namespace_offsets_of(tid);
+  return offsets ? offsets.value().clocks[clock] : 0;
 }
 
 }  // namespace
@@ -230,38 +239,42 @@ std::shared_ptr<Pages> TracedFamily::share(PagesView view) {
 }
 
 Result<void> TracedFamily::adjust_wait(pid_t tid, Thread& thread) {
-  user_regs_struct registers{};
-  if (!thread.is_patched || trace_data(PTRACE_GETREGS, tid, registers) != 0) return {};
-  if (repeat_futex_wait(registers) && trace_data(PTRACE_SETREGS, tid, registers) != 0) return {};
-  const auto wait = wait_of(tid, registers);
+  auto registers = thread.is_patched ? read_registers(tid) : std::nullopt;
+  if (registers && continues_futex_wait(call_of(*registers)))
+    registers = replace_call(tid, *registers, SYS_futex) ? read_registers(tid) : std::nullopt;
+  if (!registers) return {};
+  const SystemCall call = call_of(*registers);
+  const auto wait = wait_of(tid, call);
   if (!wait) return {};
-  const auto deadline = read_deadline(tid, registers, *wait);
+  const auto deadline = read_deadline(tid, call, *wait);
   if (!deadline) return deadline.error();
-  if (!deadline.value()) return {};
-  const std::int64_t asked = *deadline.value(), now = read_clock(wait->clock);
+  // The thread's deadlines are in the time of its namespace, and all that follows is in the harness's.
+  const std::int64_t offset = namespace_offset(tid, thread.pages.get(), wait->clock);
+  std::int64_t asked = 0;
+  if (!deadline.value() || __builtin_sub_overflow(*deadline.value(), offset, &asked)) return {};
+  const std::int64_t now = read_clock(wait->clock);
   std::int64_t armed = deadline_for_kernel(*wait, table_.clocks[wait->clock], asked, now);
   if (armed == now && asked <= now) armed = asked;
   const bool is_sleep = wait->kind == AbsoluteWait::Kind::sleep;
   thread.may_wait = thread.may_wait || is_sleep;
   if (is_sleep && armed == asked) return {};
   if (wait->kind == AbsoluteWait::Kind::timerfd)
-    timerfds_.note(process_of(tid, thread), static_cast<int>(registers.rdi), {.asked = asked, .armed = armed});
-  thread.call = PendingCall{.wait = *wait, .argument = registers.*wait->argument, .changes = changes_};
-  return armed == asked ? Result<void>() : redirect_deadline(tid, registers, *wait, armed);
+    timerfds_.note(process_of(tid, thread), static_cast<int>(call.arguments[0]), {.asked = asked, .armed = armed});
+  thread.call = PendingCall{.wait = *wait, .original = call, .changes = changes_};
+  return armed == asked ? Result<void>() : redirect_deadline(tid, *registers, *wait, armed + offset);
 }
 
 // A timer that was set while the clocks changed may have got its deadline by the old ones, so that call is repeated.
 void TracedFamily::finish_call(pid_t tid, Thread& thread) {
-  constexpr std::uint64_t syscall_instruction_size = 2;
   const auto call = std::exchange(thread.call, std::nullopt);
-  user_regs_struct registers{};
-  if (!call || trace_data(PTRACE_GETREGS, tid, registers) != 0) return;
-  registers.*call->wait.argument = call->argument;
-  if (call->wait.kind != AbsoluteWait::Kind::sleep && call->changes != changes_ && registers.rax == 0) {
-    registers.rax = registers.orig_rax;
-    registers.rip -= syscall_instruction_size;
+  const auto registers = call ? read_registers(tid) : std::nullopt;
+  if (!registers) return;
+  const std::size_t argument = call->wait.argument;
+  if (call->wait.kind != AbsoluteWait::Kind::sleep && call->changes != changes_ && result_of(*registers) == 0) {
+    write_registers(tid, with_call(rewound(*registers), call->original));
+  } else {
+    write_registers(tid, with_argument(*registers, argument, call->original.arguments[argument]));
   }
-  trace_data(PTRACE_SETREGS, tid, registers);
 }
 
 pid_t TracedFamily::process_of(pid_t tid, Thread& thread) {

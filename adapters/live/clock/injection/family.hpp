@@ -49,8 +49,8 @@ class TracedFamily {
   // A call whose return the tracer awaits.
   struct PendingCall {
     AbsoluteWait wait;
-    std::uint64_t argument = 0;  // as the thread passed it
-    std::uint64_t changes = 0;   // of the clocks, when the call began
+    SystemCall original;        // as the thread made it
+    std::uint64_t changes = 0;  // of the clocks, when the call began
   };
   struct Thread {
     std::shared_ptr<Pages> pages;  // null also while its parent has not reported its creation

@@ -11,12 +11,24 @@
 #include <cstring>
 
 #include "stub.hpp"
+#include "time_namespace.hpp"
 
 namespace faultline::live::clock {
 namespace {
 
 constexpr std::string_view file_name = "faultline-clock";  // of the shared file, as the process's maps show it
 constexpr std::uint64_t no_exec_seal = 8;                  // MFD_NOEXEC_SEAL, Linux 6.3
+
+std::uint64_t system_page_size() { return ::getauxval(AT_PAGESZ); }
+
+// Pages, in whole pages of this kernel.
+std::uint64_t mapped_size() {
+  return (sizeof(Pages) + system_page_size() - 1) / system_page_size() * system_page_size();
+}
+
+bool begin_alike(std::uint64_t word, std::uint64_t other) {
+  return native_instructions().replaced(word, other) == word;
+}
 
 std::uint64_t word_at(std::span<const std::byte> bytes, std::size_t offset) {
   std::uint64_t word = 0;
@@ -38,62 +50,92 @@ Error foreign_patch(pid_t pid) {
                             "stop that tool and restart the process");
 }
 
-// The original word of an entry. If it is not pristine, it may still be a jump of ours whose harness is gone.
-Result<std::uint64_t> original_word(pid_t pid, std::uint64_t entry, std::uint64_t word, std::uint64_t pristine,
-                                    int index) {
-  if (word == pristine) return word;
-  const std::uint64_t page = jump_target(entry, word) / page_size * page_size;
-  const auto bytes = page == 0 ? std::nullopt : read_memory(pid, page + offsetof(Pages, origin), sizeof(Origin));
+// Whether the word of an entry is a jump of ours, whose harness may be gone.
+bool is_our_jump(pid_t pid, std::uint64_t address, std::uint64_t word, std::uint64_t pristine, std::size_t entry) {
+  const std::uint64_t code = native_instructions().jump_target(address, word) / smallest_page * smallest_page;
+  const auto bytes = code == 0 ? std::nullopt : read_memory(pid, code + sizeof(Pages::code), sizeof(Origin));
   Origin origin{};
   if (bytes) std::memcpy(&origin, bytes->data(), sizeof origin);
-  if (origin.magic == origin_magic && origin.originals[index] == pristine) return pristine;
-  return foreign_patch(pid);
+  return origin.magic == origin_magic && origin.originals[entry] == pristine;
 }
 
-Result<void> check_time_namespace(pid_t pid) {
-  const auto link_of = [](const std::string& path) {
-    std::array<char, 128> text{};
-    const auto n = ::readlink(path.c_str(), text.data(), text.size());
-    return std::string(text.data(), n > 0 ? static_cast<std::size_t>(n) : 0);
-  };
-  const std::string own = link_of("/proc/self/ns/time");
-  const std::string its = link_of("/proc/" + std::to_string(pid) + "/ns/time");
-  if (its.empty() || its == own) return {};
-  return Error::environment("process " + std::to_string(pid) + " runs in its own time namespace",
-                            "start it without one");
+// The name follows the trampoline, with a zero at its end.
+std::size_t room_needed() { return least_trampoline_size + file_name.size() + 1; }
+static_assert((file_name.size() + 1) % 16 == 0);
+
+// Whether a harness that was killed can have left this byte in the tail: of the trampoline, the state it saved or the file's name.
+bool is_our_litter(std::size_t offset, std::byte byte) {
+  if (offset < trampoline_code().size()) return byte == trampoline_code()[offset];
+  if (offset < least_trampoline_size) return true;
+  const std::size_t letter = offset - least_trampoline_size;
+  return letter < file_name.size() && byte == static_cast<std::byte>(file_name[letter]);
 }
 
-std::size_t trampoline_size() {
-  const StubOffsets offsets = stub_offsets();
-  return (offsets.trampoline_end - offsets.trampoline + 15) / 16 * 16;
-}
-std::size_t room_needed() { return trampoline_size() + file_name.size() + 1; }
+// A process's vDSO, beside what it began as.
+struct Vdso {
+  Mapping mapping;
+  std::vector<std::byte> bytes, pristine;
+  VdsoImage image;
+};
 
-// Whether a harness that was killed has left this in the tail: the trampoline, the registers it saved, the file's name, each of them
-// perhaps half written or half wiped.
-bool is_our_litter(std::span<const std::byte> bytes) {
-  const StubOffsets offsets = stub_offsets();
-  const auto code = stub_code().subspan(offsets.trampoline, offsets.saved - offsets.trampoline);
-  const auto name = std::as_bytes(std::span(file_name));
-  for (std::size_t i = 0; i < bytes.size(); ++i) {
-    if (bytes[i] == std::byte{0}) continue;
-    const bool is_register = i >= code.size() && i < trampoline_size();
-    if (is_register) continue;
-    const std::size_t letter = i - trampoline_size();
-    const bool is_ours = i < code.size() ? bytes[i] == code[i] : letter < name.size() && bytes[i] == name[letter];
-    if (!is_ours) return false;
+Result<Vdso> read_vdso(pid_t pid) {
+  const std::string who = "process " + std::to_string(pid);
+  const auto mapping = find_vdso(pid);
+  if (!mapping) return mapping.error();
+  auto bytes = read_memory(pid, mapping.value().begin, mapping.value().end - mapping.value().begin);
+  if (!bytes) return denied(pid, EPERM);
+  auto pristine = pristine_vdso();
+  if (!pristine) return pristine.error();
+  const auto checked = check_architecture(*bytes, native_instructions());
+  auto image = checked ? parse_vdso(pristine.value(), native_instructions()) : checked.error();
+  if (!image) return Error::environment(who + ": " + image.error().message, image.error().remedy);
+  if (pristine.value().size() != bytes->size()) return Error::environment(who + " has a different vDSO than faultline");
+  return Vdso{.mapping = mapping.value(),
+              .bytes = std::move(*bytes),
+              .pristine = std::move(pristine).value(),
+              .image = std::move(image).value()};
+}
+
+Result<Site> with_tail(Site site, const Vdso& vdso) {
+  if (vdso.image.loaded_end + room_needed() > vdso.bytes.size()) {
+    return Error::environment(
+        "the vDSO of this kernel has no " + std::to_string(room_needed()) + " bytes after its code",
+        "run another build of the kernel");
   }
-  return true;
+  const auto found = std::span(vdso.bytes).last(room_needed()), pristine = std::span(vdso.pristine).last(room_needed());
+  for (std::size_t i = 0; i < found.size(); ++i) {
+    if (found[i] == pristine[i] || found[i] == std::byte{0}) continue;
+    if (!is_our_litter(i, found[i])) return foreign_patch(site.undo.pid);
+    site.littered = true;
+  }
+  const auto restored = site.littered ? pristine : found;
+  site.tail = vdso.mapping.end - room_needed();
+  site.tail_bytes.assign(restored.begin(), restored.end());
+  return site;
 }
 
-Result<void> write_name(pid_t tid, std::uint64_t address) {
-  static_assert((file_name.size() + 1) % 8 == 0);
-  for (std::size_t i = 0; i < file_name.size() + 1; i += 8) {
-    std::uint64_t word = 0;
-    std::memcpy(&word, file_name.data() + i, std::min<std::size_t>(8, file_name.size() - i));
-    if (auto written = poke(tid, address + i, word); !written) return written;
+Result<Site> with_entries(Site site, const Vdso& vdso) {
+  const InstructionSet& instructions = native_instructions();
+  for (std::size_t i = 0; i < vdso.image.entries.size(); ++i) {
+    const VdsoEntry& entry = vdso.image.entries[i];
+    const std::uint64_t address = vdso.mapping.begin + entry.jump;
+    const std::uint64_t word = word_at(vdso.bytes, entry.jump), original = word_at(vdso.pristine, entry.jump);
+    if (!begin_alike(word, original) && !is_our_jump(site.undo.pid, address, word, original, i))
+      return foreign_patch(site.undo.pid);
+    const std::uint64_t jump =
+        instructions.jump(address, site.pages + offsetof(Pages, code) + stub_offsets().entries[i]);
+    site.undo.words.push_back(
+        {.address = address, .original = original, .patched = instructions.replaced(original, jump)});
+    site.functions.push_back(vdso.mapping.begin + entry.function);
   }
-  return {};
+  return site;
+}
+
+// Only as many bytes are written as a jump has, because the next entry may begin within the same word.
+Result<void> write_entry(pid_t tid, std::uint64_t address, std::uint64_t word) {
+  const auto now = peek(tid, address);
+  if (!now) return now.error();
+  return poke(tid, address, native_instructions().replaced(now.value(), word));
 }
 
 Error call_failed(const char* call, std::int64_t result) {
@@ -106,10 +148,14 @@ void fill(Pages& pages, const Site& site) {
   const auto code = stub_code();
   FL_ASSERT(code.size() <= sizeof pages.code);
   std::memcpy(pages.code, code.data(), code.size());
+  __builtin___clear_cache(reinterpret_cast<char*>(pages.code), reinterpret_cast<char*>(pages.code + code.size()));
   pages.origin.magic = origin_magic;
-  for (int entry = 0; entry < entry_count; ++entry) {
-    pages.origin.originals[entry] = site.undo.words[static_cast<std::size_t>(entry)].original;
-    pages.scratch.entries[entry] = site.undo.words[static_cast<std::size_t>(entry)].address;
+  pages.parameters.namespace_offsets = site.namespace_offsets;
+  // Where the vDSO has no time(), the probe calls the stub's.
+  pages.scratch.entries[entry_time] = site.pages + offsetof(Pages, code) + stub_offsets().entries[entry_time];
+  for (std::size_t entry = 0; entry < site.functions.size(); ++entry) {
+    pages.origin.originals[entry] = site.undo.words[entry].original;
+    pages.scratch.entries[entry] = site.functions[entry];
   }
 }
 
@@ -124,24 +170,27 @@ Result<PagesView> open_view(pid_t pid, std::int64_t number) {
 }
 
 Result<void> map_in_process(Borrowed& thread, const Site& site, std::uint64_t number) {
-  constexpr std::array<int, 3> protections = {PROT_READ | PROT_EXEC, PROT_READ, PROT_READ | PROT_WRITE};
-  for (std::size_t page = 0; page < protections.size(); ++page) {
-    const std::uint64_t address = site.pages + page * page_size;
-    const std::array<std::uint64_t, 6> arguments = {
-        address, page_size,       static_cast<std::uint64_t>(protections[page]), MAP_SHARED | MAP_FIXED_NOREPLACE,
-        number,  page * page_size};
-    const auto mapped = thread.call(SYS_mmap, arguments);
+  // With pages of more than 4 KiB, the second part is empty.
+  const std::uint64_t writable = offsetof(Pages, scratch) / system_page_size() * system_page_size();
+  const std::array<std::pair<Range, std::uint64_t>, 3> parts = {
+      {{{0, offsetof(Pages, parameters)}, PROT_READ | PROT_EXEC},
+       {{offsetof(Pages, parameters), writable}, PROT_READ},
+       {{writable, mapped_size()}, PROT_READ | PROT_WRITE}}};
+  for (const auto& [part, protection] : parts) {
+    if (part.begin == part.end) continue;
+    const std::uint64_t address = site.pages + part.begin;
+    const auto mapped = thread.call(
+        {SYS_mmap, {address, part.end - part.begin, protection, MAP_SHARED | MAP_FIXED_NOREPLACE, number, part.begin}});
     if (!mapped) return mapped.error();
     if (mapped.value() != static_cast<std::int64_t>(address))
-      return call_failed("mmap for three shared pages", mapped.value());
+      return call_failed("mmap for shared pages", mapped.value());
   }
   return {};
 }
 
 Result<std::uint64_t> create_file(Borrowed& thread, std::uint64_t name) {
   for (const std::uint64_t flags : {MFD_CLOEXEC | no_exec_seal, std::uint64_t{MFD_CLOEXEC}}) {
-    const std::array<std::uint64_t, 2> arguments = {name, flags};
-    const auto number = thread.call(SYS_memfd_create, arguments);
+    const auto number = thread.call({SYS_memfd_create, {name, flags}});
     if (!number) return number.error();
     if (number.value() >= 0) return static_cast<std::uint64_t>(number.value());
     if (number.value() != -EINVAL) return call_failed("memfd_create", number.value());
@@ -167,56 +216,27 @@ Result<Mapping> find_vdso(pid_t pid) {
 Result<Site> inspect(pid_t pid) {
   const auto started = start_time(pid);
   if (!started) return denied(pid, ESRCH);
-  const auto vdso = find_vdso(pid);
+  const auto vdso = read_vdso(pid);
   if (!vdso) return vdso.error();
-  const Mapping& mapping = vdso.value();
-  const auto bytes = read_memory(pid, mapping.begin, mapping.end - mapping.begin);
-  if (!bytes) return denied(pid, EPERM);
-  const auto image = parse_vdso(*bytes);
-  if (!image)
-    return Error::environment("process " + std::to_string(pid) + ": " + image.error().message, image.error().remedy);
-  const auto pristine = pristine_vdso();
-  if (!pristine) return pristine.error();
-  if (auto same = check_time_namespace(pid); !same) return same.error();
-  if (pristine.value().size() != bytes->size())
-    return Error::environment("process " + std::to_string(pid) + " has a different vDSO than faultline");
-  const auto clean = parse_vdso(pristine.value());
-  if (!clean) return clean.error();
-  const std::size_t tail = clean.value().tail;
-  if (tail + room_needed() > clean.value().size) {
-    return Error::environment(
-        "the vDSO of this kernel has no " + std::to_string(room_needed()) + " unused bytes at its end",
-        "run another build of the kernel");
+  const Mapping& mapping = vdso.value().mapping;
+  const auto offsets = namespace_offsets_of(pid);
+  if (!offsets) return offsets.error();
+  const auto hole = find_hole(mappings_of(pid), mapping, mapped_size(), system_page_size(), native_instructions());
+  if (!hole) {
+    return Error::environment("process " + std::to_string(pid) + " has no free address within reach of its vDSO",
+                              "restart the process");
   }
-  const auto hole = find_hole(mappings_of(pid), mapping, sizeof(Pages));
-  if (!hole)
-    return Error::environment("process " + std::to_string(pid) + " has no free address within reach of its vDSO");
-  Site site{.undo = {.pid = pid, .start_time = *started, .boot_id = boot_identity(), .words = {}},
-            .avoid = image.value().avoid.at(mapping.begin),
-            .tail = mapping.begin + tail,
-            .pages = *hole,
-            .littered = image.value().tail > tail};
-  if (site.littered && !is_our_litter(std::span(*bytes).subspan(tail))) return foreign_patch(pid);
-  const StubOffsets offsets = stub_offsets();
-  for (int entry = 0; entry < entry_count; ++entry) {
-    const std::size_t offset = image.value().entries[static_cast<std::size_t>(entry)];
-    const std::uint64_t address = mapping.begin + offset;
-    const auto original =
-        original_word(pid, address, word_at(*bytes, offset), word_at(pristine.value(), offset), entry);
-    if (!original) return original.error();
-    site.undo.words.push_back({.address = address,
-                               .original = original.value(),
-                               .patched = jump_word(address, *hole + offsets.entries[entry], original.value())});
-  }
-  return site;
+  Site site;
+  site.undo = {.pid = pid, .start_time = *started, .boot_id = boot_identity(), .words = {}};
+  site.avoid = vdso.value().image.avoid.at(mapping.begin);
+  site.pages = *hole;
+  site.namespace_offsets = offsets.value();
+  auto placed = with_tail(std::move(site), vdso.value());
+  if (!placed) return placed.error();
+  return with_entries(std::move(placed).value(), vdso.value());
 }
 
-Result<void> wipe_tail(pid_t tid, const Site& site) {
-  for (std::size_t i = 0; i < room_needed(); i += 8) {
-    if (auto wiped = poke(tid, site.tail + i, 0); !wiped) return wiped;
-  }
-  return {};
-}
+Result<void> wipe_tail(pid_t tid, const Site& site) { return poke_bytes(tid, site.tail, site.tail_bytes); }
 
 Result<void> clear_tail(const Site& site) {
   const Range tail{site.tail, site.tail + room_needed()};
@@ -226,9 +246,10 @@ Result<void> clear_tail(const Site& site) {
 }
 
 Result<PagesView> map_pages(Borrowed& thread, const Site& site) {
-  const std::uint64_t name = site.tail + trampoline_size();
+  const std::uint64_t name = site.tail + least_trampoline_size;
   if (auto settled = thread.settle(site.tail); !settled) return settled.error();
-  if (auto written = write_name(thread.tid(), name); !written) return written.error();
+  if (auto written = poke_bytes(thread.tid(), name, std::as_bytes(std::span(file_name))); !written)
+    return written.error();
   const auto number = create_file(thread, name);
   if (!number) return number.error();
   auto view = open_view(site.undo.pid, static_cast<std::int64_t>(number.value()));
@@ -237,8 +258,7 @@ Result<PagesView> map_pages(Borrowed& thread, const Site& site) {
     fill(*view.value(), site);
     mapped = map_in_process(thread, site, number.value());
   }
-  const std::array<std::uint64_t, 1> arguments = {number.value()};
-  if (auto closed = thread.call(SYS_close, arguments); !closed) return closed.error();
+  if (auto closed = thread.call({SYS_close, {number.value()}}); !closed) return closed.error();
   if (auto back = thread.give_back(); !back) return back.error();
   if (auto wiped = wipe_tail(thread.tid(), site); !wiped) return wiped.error();
   if (!mapped) return mapped.error();
@@ -247,7 +267,7 @@ Result<PagesView> map_pages(Borrowed& thread, const Site& site) {
 
 bool has_pages(const ClockUndo& undo) {
   if (undo.words.empty()) return false;
-  const std::uint64_t place = jump_target(undo.words.front().address, undo.words.front().patched);
+  const std::uint64_t place = native_instructions().jump_target(undo.words.front().address, undo.words.front().patched);
   const auto mappings = mappings_of(undo.pid);
   return std::any_of(mappings.begin(), mappings.end(), [&](const Mapping& m) {
     return m.begin <= place && place < m.end && m.name.find(file_name) != std::string::npos;
@@ -256,7 +276,7 @@ bool has_pages(const ClockUndo& undo) {
 
 Result<void> put_in(pid_t tid, const ClockUndo& undo) {
   for (const auto& word : undo.words) {
-    if (auto poked = poke(tid, word.address, word.patched); !poked) return poked;
+    if (auto poked = write_entry(tid, word.address, word.patched); !poked) return poked;
   }
   return {};
 }
@@ -266,13 +286,13 @@ Result<bool> take_out(pid_t tid, const ClockUndo& undo) {
   for (const auto& word : undo.words) {
     const auto now = peek(tid, word.address);
     if (!now) return now.error();
-    if (now.value() == word.original) continue;
-    if (now.value() != word.patched) {
+    if (begin_alike(now.value(), word.original)) continue;
+    if (!begin_alike(now.value(), word.patched)) {
       return Error::environment(
           "another tool has patched the vDSO of process " + std::to_string(undo.pid) + " after us",
           "restart the process");
     }
-    if (auto poked = poke(tid, word.address, word.original); !poked) return poked.error();
+    if (auto poked = write_entry(tid, word.address, word.original); !poked) return poked.error();
     any = true;
   }
   return any;
@@ -280,7 +300,7 @@ Result<bool> take_out(pid_t tid, const ClockUndo& undo) {
 
 Result<TakenOut> halt_and_take_out(const ClockUndo& undo) {
   Avoid avoid;
-  for (const auto& word : undo.words) avoid.places.push_back(torn_by_jump(word.address));
+  for (const auto& word : undo.words) avoid.places.push_back(native_instructions().torn_by_jump(word.address));
   auto halt = Halt::all_of(undo.pid, avoid);
   if (!halt) return halt.error();
   if (start_time(undo.pid) != undo.start_time) return denied(undo.pid, ESRCH);

@@ -4,9 +4,11 @@
 #include <sys/types.h>
 
 #include <memory>
+#include <vector>
 
 #include <faultline/live/clock.hpp>
 
+#include "pages.hpp"
 #include "process.hpp"
 #include "tracer.hpp"
 #include "vdso.hpp"
@@ -15,11 +17,16 @@ namespace faultline::live::clock {
 
 // What is known of a process before anything of it is changed.
 struct Site {
-  ClockUndo undo;           // identity, and the words to be
-  Avoid avoid;              // addresses
-  std::uint64_t tail = 0;   // address of the unused end of the vDSO
-  std::uint64_t pages = 0;  // address where Pages go
-  bool littered = false;    // a harness that was killed has left its trampoline in the tail
+  ClockUndo undo;                        // identity, and the words to be
+  std::vector<std::uint64_t> functions;  // the addresses of the entries
+  Avoid avoid;                           // addresses
+  std::uint64_t pages = 0;               // address where Pages go
+  NamespaceOffsets namespace_offsets{};
+  // The last bytes of the vDSO, which hold a trampoline for as long as a thread is borrowed. They are zeros if the image
+  // leaves enough, and otherwise also its section headers.
+  std::uint64_t tail = 0;
+  std::vector<std::byte> tail_bytes;  // to put back afterwards
+  bool littered = false;              // a harness that was killed has left its trampoline there
 };
 
 Result<Mapping> find_vdso(pid_t pid);
@@ -43,9 +50,9 @@ struct LastingPatch {
   static Result<LastingPatch> of_running(pid_t pid);
 };
 
-// Empties the tail after a borrowed thread has been given back. `tid` is stopped by this thread.
+// Restores the tail after a borrowed thread has been given back. `tid` is stopped by this thread.
 Result<void> wipe_tail(pid_t tid, const Site& site);
-// Empties the tail, once no thread is in it. For a process that runs; in a tracer thread.
+// Restores the tail, once no thread is in it. For a process that runs; in a tracer thread.
 Result<void> clear_tail(const Site& site);
 
 // Maps the pages in the process through a borrowed thread, filled with code and neutral parameters, and gives the thread back.
@@ -53,7 +60,7 @@ Result<PagesView> map_pages(Borrowed& thread, const Site& site);
 
 // Writes every entry; REQUIRES: no thread of the process can be where Site::avoid says. `tid` is stopped by this thread.
 Result<void> put_in(pid_t tid, const ClockUndo& undo);
-// Writes back what put_in() changed, with no thread at torn_by_jump() of an entry. True: there was something; an error if an entry holds
+// Writes back what put_in() changed, with no thread at InstructionSet::torn_by_jump() of an entry. True: there was something; an error if an entry holds
 // neither our jump nor its original.
 Result<bool> take_out(pid_t tid, const ClockUndo& undo);
 

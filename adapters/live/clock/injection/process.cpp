@@ -61,12 +61,19 @@ std::vector<Mapping> parse_mappings(std::string_view text) {
 
 std::vector<Mapping> mappings_of(pid_t pid) { return parse_mappings(read_text(proc(pid, "maps"))); }
 
-std::optional<std::uint64_t> find_hole(std::span<const Mapping> mappings, const Mapping& near, std::uint64_t size) {
-  constexpr std::uint64_t lowest = 0x100000;         // above any mmap_min_addr
-  constexpr std::uint64_t highest = 0x7ffffffff000;  // of a process with four levels of page tables
-  constexpr std::uint64_t reach = 0x7fff0000;        // of a 32-bit jump, less a few pages
-  constexpr std::uint64_t stack_room = 0x10000000;   // below a mapping that may be a stack and grow
-  constexpr std::uint64_t distance = 0x1000;         // to whatever lies below
+// A kernel for arm64 may itself have so few addresses.
+bool is_user_mode_linux(const Mapping& vdso, const InstructionSet& instructions) {
+  return instructions.elf_machine == EM_X86_64 && vdso.end >> 38 == 1;
+}
+
+std::optional<std::uint64_t> find_hole(std::span<const Mapping> mappings, const Mapping& near, std::uint64_t size,
+                                       std::uint64_t page_size, const InstructionSet& instructions) {
+  constexpr std::uint64_t lowest = 0x100000;  // above any mmap_min_addr
+  // The room that is left below a stack. The kernel has sized the gap above a vDSO for the stack's limit, and the hole takes
+  // only its lowest pages. That gap may be the only one within the short reach of arm64.
+  constexpr std::uint64_t stack_room = 0x10000000, stack_room_above_vdso = 0x1000000;
+  const std::uint64_t reach = instructions.reach;
+  const std::uint64_t distance = page_size;  // to whatever lies below
   std::optional<std::uint64_t> best;
   std::uint64_t best_distance = 0;
   std::uint64_t free_from = lowest;
@@ -84,13 +91,14 @@ std::optional<std::uint64_t> find_hole(std::span<const Mapping> mappings, const 
     best_distance = away;
   };
   for (const Mapping& mapping : mappings) {
-    if (mapping.begin > highest) break;
-    if (mapping.begin > free_from) consider(mapping.begin, mapping.name == "[stack]" ? stack_room : distance);
+    if (instructions.address_end != 0 && mapping.begin > instructions.address_end) break;
+    std::uint64_t spare = distance;
+    if (mapping.name == "[stack]") spare = mapping.begin > near.begin ? stack_room_above_vdso : stack_room;
+    if (mapping.begin > free_from) consider(mapping.begin, spare);
     free_from = std::max(free_from, mapping.end);
   }
-  // User-mode Linux has 512 GiB of addresses, which end with the vDSO.
-  const bool is_at_the_end = free_from == near.end && near.end >> 38 == 1;
-  if (free_from < highest && !is_at_the_end) consider(highest, distance);
+  const bool is_at_the_end = free_from == near.end && is_user_mode_linux(near, instructions);
+  if (free_from < instructions.address_end && !is_at_the_end) consider(instructions.address_end, distance);
   return best;
 }
 

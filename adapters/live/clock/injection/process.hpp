@@ -14,6 +14,7 @@
 #include <faultline/result.hpp>
 
 #include "history/base/descriptor.hpp"
+#include "instructions.hpp"
 
 namespace faultline::live::clock {
 
@@ -29,9 +30,13 @@ std::vector<Mapping> parse_mappings(std::string_view text);
 // Empty if the process is gone or may not be seen.
 std::vector<Mapping> mappings_of(pid_t pid);
 
-// A free range of `size` bytes whose every byte is within a 32-bit jump of every byte of `near`, and which no stack grows into.
-// Pure; nullopt if there is none. REQUIRES: mappings in ascending order, as the kernel lists them.
-std::optional<std::uint64_t> find_hole(std::span<const Mapping> mappings, const Mapping& near, std::uint64_t size);
+// Whether this is the vDSO of User-mode Linux, the kernel of deterministic runs. Its 512 GiB of addresses end with it.
+bool is_user_mode_linux(const Mapping& vdso, const InstructionSet& instructions);
+
+// A free range of `size` bytes whose every byte is within a jump of every byte of `near`, and which no stack grows into.
+// Pure; nullopt if there is none. REQUIRES: mappings in ascending order, as the kernel lists them; whole pages.
+std::optional<std::uint64_t> find_hole(std::span<const Mapping> mappings, const Mapping& near, std::uint64_t size,
+                                       std::uint64_t page_size, const InstructionSet& instructions);
 
 std::string read_text(const std::string& path);
 std::string errno_message(int error);

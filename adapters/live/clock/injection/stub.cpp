@@ -3,7 +3,11 @@
 #include <linux/time.h>
 #include <sys/syscall.h>
 
-#define FL_STUB extern "C" [[gnu::section("fl_clock_stub"), gnu::used, gnu::noinline, gnu::visibility("hidden")]]
+#include "arm64/stub_instructions.hpp"
+#include "x86_64/stub_instructions.hpp"
+
+// A function with internal linkage, so that the assembler itself resolves a jump to it.
+#define FL_STUB [[gnu::section("fl_clock_stub"), gnu::used, gnu::noinline]] static
 
 namespace faultline::live::clock {
 namespace {
@@ -17,12 +21,6 @@ struct Timeval {
 
 constexpr std::int64_t second = 1'000'000'000;
 
-[[gnu::always_inline]] inline long system_call(long number, long first, void* second_argument) {
-  long result = 0;
-  asm volatile("syscall" : "=a"(result) : "a"(number), "D"(first), "S"(second_argument) : "rcx", "r11", "memory", "cc");
-  return result;
-}
-
 [[gnu::always_inline]] inline std::int64_t true_time(int clock) {
   Timespec now{};
   system_call(SYS_clock_gettime, clock, &now);
@@ -31,9 +29,7 @@ constexpr std::int64_t second = 1'000'000'000;
 
 // The block starts at a page and is no longer than one.
 [[gnu::always_inline]] inline Pages* own_pages() {
-  std::uint64_t here = 0;
-  asm("lea 0(%%rip), %0" : "=r"(here));
-  return reinterpret_cast<Pages*>(here & ~(page_size - 1));
+  return reinterpret_cast<Pages*>((own_address() & ~(smallest_page - 1)) - offsetof(Pages, code));
 }
 
 [[gnu::always_inline]] inline Segment load(const Segment& from) {
@@ -56,16 +52,18 @@ template <class Read>
 [[gnu::always_inline]] inline std::int64_t seen_now(Pages* pages, unsigned clock, Read read) {
   constexpr int looks = 1000;
   Parameters& p = pages->parameters;
+  const std::int64_t namespace_offset = p.namespace_offsets.clocks[clock];
   Segment segment;
   std::int64_t t = 0;
   for (int look = 0; look < looks; ++look) {
     const std::uint64_t version = __atomic_load_n(&p.version, __ATOMIC_ACQUIRE);
-    t = read();
+    t = read() - namespace_offset;
     segment = segment_at(p.tables[version & 1].clocks[clock], t);
     __atomic_thread_fence(__ATOMIC_ACQUIRE);
     if (__atomic_load_n(&p.version, __ATOMIC_RELAXED) == version) break;
   }
-  return warped(segment, t);
+  const std::int64_t seen = warped(segment, t) + namespace_offset;
+  return seen < 0 ? 0 : seen;
 }
 
 [[gnu::always_inline]] inline void count(Pages* pages, unsigned clock) {
@@ -91,7 +89,11 @@ using Time = long (*)(std::int64_t*);
 
 }  // namespace
 
-FL_STUB long fl_clock_gettime(long clock, void* result) {
+FL_STUB long fl_clock_gettime(long clock, void* result) asm("fl_clock_gettime");
+FL_STUB long fl_gettimeofday(void* result, void* zone) asm("fl_gettimeofday");
+FL_STUB long fl_time(std::int64_t* result) asm("fl_time");
+
+long fl_clock_gettime(long clock, void* result) {
   Pages* pages = own_pages();
   const auto number = static_cast<unsigned>(clock);
   if (number >= clock_count) return system_call(SYS_clock_gettime, clock, result);
@@ -108,7 +110,7 @@ FL_STUB long fl_clock_gettime(long clock, void* result) {
   return 0;
 }
 
-FL_STUB long fl_gettimeofday(void* result, void* zone) {
+long fl_gettimeofday(void* result, void* zone) {
   Pages* pages = own_pages();
   count(pages, CLOCK_REALTIME);
   auto* time = static_cast<Timeval*>(result);
@@ -123,7 +125,7 @@ FL_STUB long fl_gettimeofday(void* result, void* zone) {
   return 0;
 }
 
-FL_STUB long fl_time(std::int64_t* result) {
+long fl_time(std::int64_t* result) {
   Pages* pages = own_pages();
   count(pages, CLOCK_REALTIME);
   const std::int64_t seconds = seen_now(pages, CLOCK_REALTIME, [] { return true_time(CLOCK_REALTIME); }) / second;
@@ -131,8 +133,8 @@ FL_STUB long fl_time(std::int64_t* result) {
   return seconds;
 }
 
-// In a borrowed thread, on the scratch stack, with all signals blocked; returns to a resuming part.
-FL_STUB void fl_clock_probe() {
+// In a borrowed thread, on the scratch stack, with all signals blocked.
+FL_STUB void fl_clock_probe(void (*resume)()) {
   Scratch& scratch = own_pages()->scratch;
   for (int probe = 0; probe < probe_count; ++probe) {
     const int clock = probe == probe_mono ? CLOCK_MONOTONIC : CLOCK_REALTIME;
@@ -146,64 +148,24 @@ FL_STUB void fl_clock_probe() {
   __atomic_fetch_add(&scratch.generation, 1, __ATOMIC_RELEASE);
   // Whoever waits for this takes the thread from here; if nobody does, it goes back by itself.
   constexpr std::int64_t patience = second / 5;
-  for (const std::int64_t until = true_time(CLOCK_MONOTONIC) + patience; true_time(CLOCK_MONOTONIC) < until;)
-    asm volatile("pause");
+  const std::int64_t until = true_time(CLOCK_MONOTONIC) + patience;
+  while (true_time(CLOCK_MONOTONIC) < until) continue;
+  resume();
 }
 
-// `popfq` only reads below the saved flags. The signal mask is restored with the thread's own stack pointer in place, since a signal that
-// was held back is delivered at once; `mov` and `syscall` leave the flags alone.
-asm(R"(
-  .pushsection fl_clock_stub, "ax", @progbits
-  .hidden fl_clock_trampoline, fl_clock_resume, fl_clock_saved, fl_clock_trampoline_end
-  .globl fl_clock_trampoline, fl_clock_resume, fl_clock_saved, fl_clock_trampoline_end
-  .balign 16
-fl_clock_trampoline:
-  syscall
-fl_clock_resume:
-  lea 3f+128(%rip), %rsp
-  popfq
-  mov 3f+120(%rip), %rsp
-  mov $14, %eax
-  mov $2, %edi
-  lea 3f+144(%rip), %rsi
-  mov $0, %edx
-  mov $8, %r10d
-  syscall
-  mov 3f(%rip), %r15
-  mov 3f+8(%rip), %r14
-  mov 3f+16(%rip), %r13
-  mov 3f+24(%rip), %r12
-  mov 3f+32(%rip), %rbp
-  mov 3f+40(%rip), %rbx
-  mov 3f+48(%rip), %r11
-  mov 3f+56(%rip), %r10
-  mov 3f+64(%rip), %r9
-  mov 3f+72(%rip), %r8
-  mov 3f+80(%rip), %rax
-  mov 3f+88(%rip), %rcx
-  mov 3f+96(%rip), %rdx
-  mov 3f+104(%rip), %rsi
-  mov 3f+112(%rip), %rdi
-  jmp *3f+136(%rip)
-  .balign 8
-fl_clock_saved:
-3:
-  .zero 152
-fl_clock_trampoline_end:
-  .popsection
-)");
+#define FL_ENTRY(name)                                                                                       \
+  ".balign 16\n .hidden fl_enter_" #name "\n .globl fl_enter_" #name "\n fl_enter_" #name ": " FL_ENTER_STUB \
+  "fl_" #name "\n"
 
-static_assert(offsetof(SavedRegisters, rdi) == 112 && offsetof(SavedRegisters, rsp) == 120 &&
-              offsetof(SavedRegisters, flags) == 128 && offsetof(SavedRegisters, rip) == 136 &&
-              offsetof(SavedRegisters, signal_mask) == 144 && sizeof(SavedRegisters) == 152);
+asm(".pushsection fl_clock_stub, \"ax\", %progbits\n" FL_ENTRY(clock_gettime) FL_ENTRY(gettimeofday)
+        FL_ENTRY(time) ".popsection");
 
 extern "C" {
 [[gnu::visibility("hidden")]] extern const std::byte __start_fl_clock_stub[];
 [[gnu::visibility("hidden")]] extern const std::byte __stop_fl_clock_stub[];
-[[gnu::visibility("hidden")]] extern const std::byte fl_clock_trampoline[];
-[[gnu::visibility("hidden")]] extern const std::byte fl_clock_resume[];
-[[gnu::visibility("hidden")]] extern const std::byte fl_clock_saved[];
-[[gnu::visibility("hidden")]] extern const std::byte fl_clock_trampoline_end[];
+[[gnu::visibility("hidden")]] extern const std::byte fl_enter_clock_gettime[];
+[[gnu::visibility("hidden")]] extern const std::byte fl_enter_gettimeofday[];
+[[gnu::visibility("hidden")]] extern const std::byte fl_enter_time[];
 }
 
 std::span<const std::byte> stub_code() { return {__start_fl_clock_stub, __stop_fl_clock_stub}; }
@@ -212,14 +174,8 @@ StubOffsets stub_offsets() {
   const auto offset = [](const void* place) {
     return static_cast<std::size_t>(static_cast<const std::byte*>(place) - __start_fl_clock_stub);
   };
-  return {.entries = {offset(reinterpret_cast<const void*>(&fl_clock_gettime)),
-                      offset(reinterpret_cast<const void*>(&fl_gettimeofday)),
-                      offset(reinterpret_cast<const void*>(&fl_time))},
-          .probe = offset(reinterpret_cast<const void*>(&fl_clock_probe)),
-          .trampoline = offset(fl_clock_trampoline),
-          .resume = offset(fl_clock_resume),
-          .saved = offset(fl_clock_saved),
-          .trampoline_end = offset(fl_clock_trampoline_end)};
+  return {.entries = {offset(fl_enter_clock_gettime), offset(fl_enter_gettimeofday), offset(fl_enter_time)},
+          .probe = offset(reinterpret_cast<const void*>(&fl_clock_probe))};
 }
 
 }  // namespace faultline::live::clock

@@ -11,7 +11,7 @@
 
 #include <faultline/result.hpp>
 
-#include "pages.hpp"
+#include "warp.hpp"
 
 namespace faultline::live::clock {
 

@@ -13,8 +13,8 @@
 #include <chrono>
 #include <cstring>
 
+#include "pages.hpp"
 #include "process.hpp"
-#include "stub.hpp"
 
 namespace faultline::live::clock {
 namespace {
@@ -25,7 +25,6 @@ constexpr auto longest_moment = std::chrono::milliseconds(64);
 constexpr int event_stop = PTRACE_EVENT_STOP;
 constexpr int system_call_stop = SIGTRAP | 0x80;
 constexpr std::uint64_t all_signals = ~std::uint64_t{0};
-constexpr std::uint64_t plain_flags = 0x202;
 
 Error gone(pid_t tid) { return Error::environment("thread " + std::to_string(tid) + " ended meanwhile"); }
 Error failed(const char* what, pid_t tid) {
@@ -99,28 +98,22 @@ bool is_in(std::span<const Range> ranges, std::uint64_t place) {
   return std::any_of(ranges.begin(), ranges.end(), [&](const Range& range) { return range.holds(place); });
 }
 
-// Whether the stack near its top holds a signal frame that returns to such an address. What a frame holds around it, the flags and the code
-// segment of user space, keeps most remnants of old frames from being taken for one.
+// Whether the stack near its top holds a signal frame that returns to such an address. What a frame holds around it keeps most
+// remnants of old frames from being taken for one.
 bool returns_to(std::span<const Range> ranges, pid_t tid, std::uint64_t stack) {
   constexpr std::size_t words =
       1024;  // a signal frame with the largest register file, and a handler that calls a little
-  constexpr std::uint64_t user_code_segment = 0x33;
-  constexpr std::uint64_t no_flag = ~std::uint64_t{0x3fffff};
-  constexpr std::uint64_t always_set_flag = 2;
   std::array<std::uint64_t, words> near{};
   const iovec local{.iov_base = near.data(), .iov_len = sizeof near};
   stack &= ~std::uint64_t{7};
   // In pages, since the stack may end before.
-  const std::uint64_t middle = std::min(stack + sizeof near, (stack / page_size + 1) * page_size);
+  const std::uint64_t middle = std::min(stack + sizeof near, (stack / smallest_page + 1) * smallest_page);
   const std::array remote = {iovec{.iov_base = reinterpret_cast<void*>(stack), .iov_len = middle - stack},
-                             iovec{.iov_base = reinterpret_cast<void*>(middle), .iov_len = page_size}};
+                             iovec{.iov_base = reinterpret_cast<void*>(middle), .iov_len = smallest_page}};
   const ssize_t n = ::process_vm_readv(tid, &local, 1, remote.data(), remote.size(), 0);
   const std::size_t read = static_cast<std::size_t>(std::max<ssize_t>(n, 0)) / sizeof near[0];
-  for (std::size_t i = 0; i + 2 < read; ++i) {
-    const std::uint64_t flags = near[i + 1];
-    if (is_in(ranges, near[i]) && (flags & no_flag) == 0 && (flags & always_set_flag) != 0 &&
-        (near[i + 2] & 0xffff) == user_code_segment)
-      return true;
+  for (std::size_t i = 0; i + 4 <= read; ++i) {
+    if (is_in(ranges, near[i]) && is_signal_return(std::span(near).subspan(i).first<4>())) return true;
   }
   return false;
 }
@@ -169,46 +162,18 @@ Result<void> poke(pid_t tid, std::uint64_t address, std::uint64_t word) {
   return {};
 }
 
-SavedRegisters resumable(const user_regs_struct& r, std::uint64_t signal_mask) {
-  SavedRegisters saved{.r15 = r.r15,
-                       .r14 = r.r14,
-                       .r13 = r.r13,
-                       .r12 = r.r12,
-                       .rbp = r.rbp,
-                       .rbx = r.rbx,
-                       .r11 = r.r11,
-                       .r10 = r.r10,
-                       .r9 = r.r9,
-                       .r8 = r.r8,
-                       .rax = r.rax,
-                       .rcx = r.rcx,
-                       .rdx = r.rdx,
-                       .rsi = r.rsi,
-                       .rdi = r.rdi,
-                       .rsp = r.rsp,
-                       .flags = r.eflags,
-                       .rip = r.rip,
-                       .signal_mask = signal_mask};
-  if (static_cast<std::int64_t>(r.orig_rax) < 0) return saved;
-  // Results the kernel keeps for itself: restart the call (512 … 514), or what is left of it (516).
-  constexpr std::int64_t restart = -512;
-  constexpr std::int64_t restart_no_handler = -514;
-  constexpr std::int64_t restart_block = -516;
-  const auto result = static_cast<std::int64_t>(r.rax);
-  if (result <= restart && result >= restart_no_handler) {
-    saved.rax = r.orig_rax;
-    saved.rip -= 2;
-  } else if (result == restart_block) {
-    saved.rax = SYS_restart_syscall;
-    saved.rip -= 2;
+Result<void> poke_bytes(pid_t tid, std::uint64_t address, std::span<const std::byte> bytes) {
+  for (std::size_t i = 0; i < bytes.size(); i += sizeof(std::uint64_t)) {
+    std::uint64_t word = 0;
+    std::memcpy(&word, bytes.data() + i, std::min(sizeof word, bytes.size() - i));
+    if (auto written = poke(tid, address + i, word); !written) return written;
   }
-  return saved;
+  return {};
 }
 
 Borrowed::Borrowed(Borrowed&& other) noexcept
     : tid_(std::exchange(other.tid_, 0)),
-      original_(other.original_),
-      mask_(other.mask_),
+      original_(std::move(other.original_)),
       trampoline_(other.trampoline_),
       displaced_(other.displaced_),
       stays_traced_(other.stays_traced_) {}
@@ -221,10 +186,9 @@ Borrowed::~Borrowed() {
 }
 
 // REQUIRES: it is seized; `from` says whether it runs or is stopped elsewhere. Stops it where the kernel, when it resumes it, still decides
-// about signals and restarts.
-Result<void> Borrowed::hold(From from) {
+// about signals and restarts. `signal` is the one that its present stop has held back.
+Result<void> Borrowed::hold(From from, std::uint64_t signal) {
   constexpr int most = 1000;
-  std::uint64_t signal = 0;
   for (int i = 0; i < most; ++i) {
     // Each time, since any other stop cancels an interrupt that is pending.
     if (trace(PTRACE_INTERRUPT, tid_) != 0) return failed("stopping", tid_);
@@ -238,10 +202,33 @@ Result<void> Borrowed::hold(From from) {
   return Error::environment("thread " + std::to_string(tid_) + " is flooded with signals");
 }
 
+// Returns the registers of a thread that is held. If they may hide that a sleep is to be continued, which would then begin
+// anew, the thread first enters its call again and is interrupted once more. That changes no register, so it is safe to
+// be killed here.
+Result<Registers> Borrowed::reveal_restart() {
+  constexpr int most = 100;
+  bool has_entered = false;
+  for (int i = 0;; ++i) {
+    const auto registers = read_registers(tid_);
+    if (!registers) return failed("reading registers", tid_);
+    if (has_entered || i == most || !may_hide_restart(tid_, *registers)) return *registers;
+    if (trace(PTRACE_SYSCALL, tid_) != 0) return failed("resuming", tid_);
+    const auto stop = wait_for_stop(tid_);
+    if (!stop) return stop.error();
+    has_entered = is_system_call_stop(stop.value());
+    if (is_event_stop(stop.value())) continue;
+    if (auto held = hold(From::stopped, signal_of(stop.value())); !held) return held.error();
+  }
+}
+
 Result<void> Borrowed::take(From from) {
   if (auto held = hold(from); !held) return held;
-  if (trace_data(PTRACE_GETREGS, tid_, original_) != 0) return failed("reading registers", tid_);
-  if (trace_data(PTRACE_GETSIGMASK, tid_, mask_, sizeof mask_) != 0) return failed("reading the signal mask", tid_);
+  const auto registers = reveal_restart();
+  if (!registers) return registers.error();
+  original_.registers = registers.value();
+  original_.vectors = read_vector_registers(tid_);
+  if (trace_data(PTRACE_GETSIGMASK, tid_, original_.signal_mask, sizeof original_.signal_mask) != 0)
+    return failed("reading the signal mask", tid_);
   return {};
 }
 
@@ -289,13 +276,8 @@ Result<Borrowed> Borrowed::traced(pid_t tid) {
 }
 
 // In this order: whoever dies in between leaves a thread that restores its registers and its mask.
-Result<void> Borrowed::place_at(std::uint64_t instruction, std::uint64_t stack) {
-  user_regs_struct registers = original_;
-  registers.rip = instruction;
-  registers.rsp = stack;
-  registers.eflags = plain_flags;
-  registers.orig_rax = all_signals;  // -1: no system call to restart
-  if (trace_data(PTRACE_SETREGS, tid_, registers) != 0) return failed("setting registers", tid_);
+Result<void> Borrowed::displace(const Registers& registers) {
+  if (!write_registers(tid_, registers)) return failed("setting registers", tid_);
   displaced_ = true;
   std::uint64_t none = all_signals;
   if (trace_data(PTRACE_SETSIGMASK, tid_, none, sizeof none) != 0) return failed("setting the signal mask", tid_);
@@ -303,44 +285,26 @@ Result<void> Borrowed::place_at(std::uint64_t instruction, std::uint64_t stack) 
 }
 
 Result<void> Borrowed::settle(std::uint64_t place) {
-  const StubOffsets offsets = stub_offsets();
-  const auto code = stub_code().subspan(offsets.trampoline, offsets.trampoline_end - offsets.trampoline);
-  FL_ASSERT(code.size() <= page_size);
-  std::vector<std::uint64_t> words((code.size() + 7) / 8);
-  std::memcpy(words.data(), code.data(), code.size());
-  const SavedRegisters registers = saved();
-  std::memcpy(reinterpret_cast<std::byte*>(words.data()) + (offsets.saved - offsets.trampoline), &registers,
-              sizeof registers);
-  for (std::size_t i = 0; i < words.size(); ++i) {
-    if (auto done = poke(tid_, place + i * 8, words[i]); !done) return done;
-  }
+  if (auto written = poke_bytes(tid_, place, trampoline(original_, least_trampoline_size)); !written) return written;
   trampoline_ = place;
-  return place_at(place + (offsets.resume - offsets.trampoline), original_.rsp);
+  return displace(moved_to(original_.registers, place + system_call_size, stack_of(original_.registers)));
 }
 
-Result<std::int64_t> Borrowed::call(long number, std::span<const std::uint64_t> arguments) {
+Result<std::int64_t> Borrowed::call(const SystemCall& call) {
   FL_ASSERT(trampoline_ != 0);
-  user_regs_struct registers = original_;
-  registers.rip = trampoline_;
-  registers.eflags = plain_flags;
-  registers.orig_rax = all_signals;
-  registers.rax = static_cast<std::uint64_t>(number);
-  const std::array slots = {&registers.rdi, &registers.rsi, &registers.rdx,
-                            &registers.r10, &registers.r8,  &registers.r9};
-  FL_ASSERT(arguments.size() <= slots.size());
-  for (std::size_t i = 0; i < arguments.size(); ++i) *slots[i] = arguments[i];
-  if (trace_data(PTRACE_SETREGS, tid_, registers) != 0) return failed("setting registers", tid_);
+  const Registers at_trampoline = moved_to(original_.registers, trampoline_, stack_of(original_.registers));
+  if (!write_registers(tid_, with_call(at_trampoline, call))) return failed("setting registers", tid_);
   for (int edge = 0; edge < 2; ++edge) {  // its entry and its exit
     if (trace(PTRACE_SYSCALL, tid_) != 0) return failed("resuming", tid_);
     if (auto stopped = resume_until(PTRACE_SYSCALL, tid_, is_system_call_stop); !stopped) return stopped.error();
   }
-  if (trace_data(PTRACE_GETREGS, tid_, registers) != 0) return failed("reading registers", tid_);
-  return static_cast<std::int64_t>(registers.rax);
+  const auto registers = read_registers(tid_);
+  if (!registers) return failed("reading registers", tid_);
+  return result_of(*registers);
 }
 
-Result<bool> Borrowed::run(std::uint64_t instruction, std::uint64_t stack, const std::function<bool()>& done,
-                           Duration limit) {
-  if (auto placed = place_at(instruction, stack); !placed) return placed.error();
+Result<bool> Borrowed::run(const Registers& start, Range code, const std::function<bool()>& done, Duration limit) {
+  if (auto placed = displace(start); !placed) return placed.error();
   if (trace(PTRACE_CONT, tid_) != 0) return failed("resuming", tid_);
   Patience patience(limit);
   while (!done()) {
@@ -351,9 +315,9 @@ Result<bool> Borrowed::run(std::uint64_t instruction, std::uint64_t stack, const
   }
   if (auto held = hold(From::running); !held) return held.error();
   // If this came late, the thread has gone back by itself.
-  user_regs_struct registers{};
-  if (trace_data(PTRACE_GETREGS, tid_, registers) != 0) return failed("reading registers", tid_);
-  displaced_ = registers.rip / page_size == instruction / page_size;
+  const auto registers = read_registers(tid_);
+  if (!registers) return failed("reading registers", tid_);
+  displaced_ = code.holds(instruction_of(*registers));
   return displaced_;
 }
 
@@ -364,8 +328,14 @@ Result<void> Borrowed::give_back() {
   if (trampoline_ != 0) {
     if (auto held = hold(From::stopped); !held) return held;
   }
-  if (trace_data(PTRACE_SETSIGMASK, tid_, mask_, sizeof mask_) != 0) return failed("setting the signal mask", tid_);
-  if (trace_data(PTRACE_SETREGS, tid_, original_) != 0) return failed("setting registers", tid_);
+  for (RegisterSet& set : original_.vectors) {
+    iovec place{.iov_base = set.bytes.data(), .iov_len = set.bytes.size()};
+    if (trace_data(PTRACE_SETREGSET, tid_, place, static_cast<std::uint64_t>(set.type)) != 0)
+      return failed("setting vector registers", tid_);
+  }
+  if (trace_data(PTRACE_SETSIGMASK, tid_, original_.signal_mask, sizeof original_.signal_mask) != 0)
+    return failed("setting the signal mask", tid_);
+  if (!write_registers(tid_, original_.registers)) return failed("setting registers", tid_);
   return {};
 }
 
@@ -444,15 +414,15 @@ Result<bool> Halt::drive_out(const Avoid& avoid) {
   std::vector<pid_t> inside;
   for (auto& [tid, thread] : threads_) {
     if (!thread.stopped) continue;
-    user_regs_struct registers{};
-    if (trace_data(PTRACE_GETREGS, tid, registers) != 0) {
+    const auto registers = read_registers(tid);
+    if (!registers) {
       if (errno == ESRCH) continue;
       return failed("reading registers", tid);
     }
-    const bool is_inside = is_in(avoid.places, registers.rip);
+    const bool is_inside = is_in(avoid.places, instruction_of(*registers));
     if (is_inside) hold_signals_back(tid, thread);
     if (!is_inside) let_signals_in(tid, thread);
-    if (!is_inside && !returns_to(avoid.returns, tid, registers.rsp)) continue;
+    if (!is_inside && !returns_to(avoid.returns, tid, stack_of(*registers))) continue;
     inside.push_back(tid);
     trace(PTRACE_CONT, tid, 0, thread.signal);
     thread = {.mask = thread.mask};

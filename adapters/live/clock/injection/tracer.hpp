@@ -11,7 +11,6 @@
 #pragma once
 
 #include <sys/types.h>
-#include <sys/user.h>
 
 #include <cstdint>
 #include <functional>
@@ -23,7 +22,7 @@
 #include <faultline/result.hpp>
 #include <faultline/time.hpp>
 
-#include "pages.hpp"
+#include "registers.hpp"
 #include "vdso.hpp"
 
 namespace faultline::live::clock {
@@ -50,12 +49,11 @@ long trace_data(int request, pid_t tid, T& data, std::uint64_t address = 0) {
 // Why seizing a process failed with this errno, and what would allow it.
 Error denied(pid_t pid, int error);
 
-// Aligned words of a process of which this thread has stopped `tid`.
+// Words of a process of which this thread has stopped `tid`.
 Result<std::uint64_t> peek(pid_t tid, std::uint64_t address);
 Result<void> poke(pid_t tid, std::uint64_t address, std::uint64_t word);
-
-// The registers a thread continues with when its tracer is not there to let the kernel restart its system call.
-SavedRegisters resumable(const user_regs_struct& registers, std::uint64_t signal_mask);
+// Writes whole words, from the first to the last, and fills up the last with zeros.
+Result<void> poke_bytes(pid_t tid, std::uint64_t address, std::span<const std::byte> bytes);
 
 // One thread, stopped, with all its signals held back, at code that lets it resume by itself. Destruction gives it back: it then continues
 // exactly as if it had never been stopped.
@@ -74,15 +72,15 @@ class Borrowed {
   Borrowed& operator=(Borrowed&&) = delete;
 
   [[nodiscard]] pid_t tid() const { return tid_; }
-  [[nodiscard]] SavedRegisters saved() const { return resumable(original_, mask_); }
+  [[nodiscard]] const ThreadState& state() const { return original_; }
 
-  // Puts the trampoline of the stub at `place`, which must be executable and unused, and the thread at its end. Needed before call().
+  // Puts the smallest trampoline at `place`, which must be executable and unused, and the thread in it. Needed before call().
   Result<void> settle(std::uint64_t place);
   // Makes a system call: its result, negative errno included.
-  Result<std::int64_t> call(long number, std::span<const std::uint64_t> arguments);
-  // Puts the thread at an instruction, runs it until `done` says so, and stops it again. REQUIRES: the code there resumes saved() in the end.
-  // False: it came to that before it could be stopped, and may still need what it resumes from.
-  Result<bool> run(std::uint64_t instruction, std::uint64_t stack, const std::function<bool()>& done, Duration limit);
+  Result<std::int64_t> call(const SystemCall& call);
+  // Runs the thread with these registers until `done` says so, and stops it again. REQUIRES: it stays within `code`, which
+  // resumes state() in the end. False: it came to that before it could be stopped, and may still need what it resumes from.
+  Result<bool> run(const Registers& start, Range code, const std::function<bool()>& done, Duration limit);
   // Back to its own registers and signal mask, still stopped.
   Result<void> give_back();
 
@@ -90,12 +88,12 @@ class Borrowed {
   explicit Borrowed(pid_t tid) : tid_(tid) {}
   enum class From { running, stopped };
   Result<void> take(From from);
-  Result<void> hold(From from);
-  Result<void> place_at(std::uint64_t instruction, std::uint64_t stack);
+  Result<void> hold(From from, std::uint64_t signal = 0);
+  Result<Registers> reveal_restart();
+  Result<void> displace(const Registers& registers);
 
   pid_t tid_ = 0;  // 0: moved from, or let go
-  user_regs_struct original_{};
-  std::uint64_t mask_ = 0;
+  ThreadState original_;
   std::uint64_t trampoline_ = 0;
   bool displaced_ = false;  // its registers are not its own
   bool stays_traced_ = false;

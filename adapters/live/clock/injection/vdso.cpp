@@ -10,9 +10,6 @@
 namespace faultline::live::clock {
 namespace {
 
-constexpr std::uint8_t jump_opcode = 0xe9;
-constexpr std::uint64_t jump_length = 5;
-
 // Reads at offsets that the image itself names, which may be wrong.
 class Image {
  public:
@@ -38,6 +35,7 @@ class Image {
 
 struct Dynamic {
   std::uint64_t symbols = 0, strings = 0, hash = 0, gnu_hash = 0;
+  std::uint64_t loaded_end = 0;
 };
 
 Error malformed(const std::string& what) { return Error::environment("its vDSO cannot be read: " + what); }
@@ -46,14 +44,15 @@ Error malformed(const std::string& what) { return Error::environment("its vDSO c
 Result<Dynamic> find_dynamic(const Image& image, const Elf64_Ehdr& header) {
   std::optional<std::uint64_t> load;
   std::optional<Elf64_Phdr> dynamic;
+  Dynamic found;
   for (unsigned i = 0; i < header.e_phnum; ++i) {
     const auto segment = image.at<Elf64_Phdr>(header.e_phoff + std::uint64_t{i} * sizeof(Elf64_Phdr));
     if (!segment) return malformed("its program headers lie outside");
     if (segment->p_type == PT_LOAD && !load) load = segment->p_vaddr - segment->p_offset;
+    if (segment->p_type == PT_LOAD) found.loaded_end = std::max(found.loaded_end, segment->p_offset + segment->p_memsz);
     if (segment->p_type == PT_DYNAMIC) dynamic = segment;
   }
   if (!load || !dynamic) return malformed("it has no dynamic section");
-  Dynamic found;
   for (std::uint64_t offset = dynamic->p_offset; offset < dynamic->p_offset + dynamic->p_filesz;
        offset += sizeof(Elf64_Dyn)) {
     const auto entry = image.at<Elf64_Dyn>(offset);
@@ -92,56 +91,45 @@ std::optional<std::uint32_t> count_symbols(const Image& image, const Dynamic& dy
   }
 }
 
-Result<std::array<std::size_t, entry_count>> find_entries(const Image& image, const Dynamic& dynamic) {
+Result<VdsoEntry> entry_at(const Image& image, const Elf64_Sym& symbol, std::string_view name,
+                           const InstructionSet& instructions) {
+  const auto refused = [&](const std::string& reason) {
+    return Error::environment("the entry " + std::string(name) + " of its vDSO " + reason,
+                              "run another build of the kernel");
+  };
+  const auto first_word = image.at<std::uint64_t>(symbol.st_value);
+  if (!first_word) return refused("lies outside");
+  const auto place = instructions.place_of_jump(*first_word, symbol.st_size);
+  if (!place) return refused("is too short");
+  const VdsoEntry entry{.function = symbol.st_value, .jump = symbol.st_value + *place};
+  if (entry.jump % instructions.jump_alignment != 0) return refused("is not aligned");
+  if (!image.at<std::uint64_t>(entry.jump)) return refused("lies outside");
+  return entry;
+}
+
+Result<VdsoEntry> find_entry(const Image& image, const Dynamic& dynamic, std::string_view name,
+                             const InstructionSet& instructions) {
   const auto count = count_symbols(image, dynamic);
   if (!count) return malformed("it has no symbol hash");
-  std::array<std::size_t, entry_count> entries{};
   for (std::uint32_t i = 0; i < *count; ++i) {
     const auto symbol = image.at<Elf64_Sym>(dynamic.symbols + std::uint64_t{i} * sizeof(Elf64_Sym));
     if (!symbol) return malformed("its symbols lie outside");
-    const auto name =
-        std::find(entry_names.begin(), entry_names.end(), image.text_at(dynamic.strings + symbol->st_name));
-    if (name == entry_names.end() || symbol->st_shndx == SHN_UNDEF) continue;
-    if (symbol->st_size < 8) return Error::environment("the entry " + std::string(*name) + " of its vDSO is too short");
-    if (symbol->st_value % 8 != 0 || !image.at<std::uint64_t>(symbol->st_value))
-      return Error::environment("the entry " + std::string(*name) + " of its vDSO is not aligned");
-    entries[static_cast<std::size_t>(name - entry_names.begin())] = symbol->st_value;
+    if (image.text_at(dynamic.strings + symbol->st_name) == name && symbol->st_shndx != SHN_UNDEF)
+      return entry_at(image, *symbol, name, instructions);
   }
-  for (int entry = 0; entry < entry_count; ++entry) {
-    if (entries[entry] == 0)
-      return Error::environment("its vDSO has no entry " + std::string(entry_names[static_cast<std::size_t>(entry)]));
-  }
-  return entries;
+  return Error::environment("its vDSO has no entry " + std::string(name));
 }
 
-// Whether an instruction that may begin at this offset jumps, or calls, or returns from a call, into the range.
-bool may_enter(const Image& image, std::uint64_t offset, Range range) {
-  const auto opcode = image.at<std::uint8_t>(offset).value_or(0);
-  const auto second = image.at<std::uint8_t>(offset + 1).value_or(0);
-  const auto short_target = offset + 2 + static_cast<std::uint64_t>(std::int64_t{static_cast<std::int8_t>(second)});
-  const auto near_target = [&](std::uint64_t length) {
-    const auto distance = image.at<std::int32_t>(offset + length - 4).value_or(0);
-    return offset + length + static_cast<std::uint64_t>(std::int64_t{distance});
-  };
-  const bool is_short = opcode == 0xeb || (opcode & 0xf0) == 0x70;  // loop and jrcxz no compiler emits
-  if (is_short) return range.holds(short_target);
-  if (opcode == jump_opcode) return range.holds(near_target(5));
-  if (opcode == 0xe8) return range.holds(near_target(5)) || range.holds(offset + 5);
-  if (opcode == 0x0f && (second & 0xf0) == 0x80) return range.holds(near_target(6));
-  if (opcode == 0xff) return range.holds(offset + 2) && offset + 2 > range.begin;
-  return false;
-}
-
-Avoid what_to_avoid(const Image& image, std::span<const std::size_t> entries, std::size_t size) {
+Avoid what_to_avoid(std::span<const std::byte> code, std::span<const VdsoEntry> entries,
+                    const InstructionSet& instructions) {
   Avoid avoid;
   bool entered = false;
-  for (const std::size_t entry : entries) {
-    const Range jump{entry, entry + jump_length};
-    for (std::size_t offset = 0; offset < size; ++offset) entered = entered || may_enter(image, offset, jump);
-    avoid.returns.push_back(torn_by_jump(entry));
+  for (const VdsoEntry& entry : entries) {
+    entered = entered || instructions.may_branch_into(code, {entry.jump, entry.jump + instructions.jump_size});
+    avoid.returns.push_back(instructions.torn_by_jump(entry.jump));
   }
   avoid.places = avoid.returns;
-  if (entered) avoid.places.push_back({0, size});
+  if (entered) avoid.places.push_back({0, code.size()});
   return avoid;
 }
 
@@ -155,41 +143,28 @@ Avoid Avoid::at(std::uint64_t begin) const {
   return moved;
 }
 
-Range torn_by_jump(std::uint64_t entry) { return {entry + 1, entry + jump_length}; }
-
-Result<VdsoImage> parse_vdso(std::span<const std::byte> bytes) {
-  const Image image(bytes);
-  const auto header = image.at<Elf64_Ehdr>(0);
+Result<void> check_architecture(std::span<const std::byte> bytes, const InstructionSet& instructions) {
+  const auto header = Image(bytes).at<Elf64_Ehdr>(0);
   if (!header || std::memcmp(header->e_ident, ELFMAG, SELFMAG) != 0) return malformed("it is not an ELF image");
-  if (header->e_ident[EI_CLASS] != ELFCLASS64 || header->e_machine != EM_X86_64) {
-    return Error::environment("it is not a 64-bit x86 process", "use the clock fault on x86-64 processes only");
-  }
-  const auto dynamic = find_dynamic(image, *header);
+  if (header->e_ident[EI_CLASS] == ELFCLASS64 && header->e_machine == instructions.elf_machine) return {};
+  const std::string name(instructions.name);
+  return Error::environment("it is not an " + name + " process", "build the program for " + name);
+}
+
+Result<VdsoImage> parse_vdso(std::span<const std::byte> bytes, const InstructionSet& instructions) {
+  if (auto checked = check_architecture(bytes, instructions); !checked) return checked.error();
+  const Image image(bytes);
+  const auto dynamic = find_dynamic(image, *image.at<Elf64_Ehdr>(0));
   if (!dynamic) return dynamic.error();
-  const auto entries = find_entries(image, dynamic.value());
-  if (!entries) return entries.error();
-  const auto last = std::find_if(bytes.rbegin(), bytes.rend(), [](std::byte b) { return b != std::byte{0}; });
-  const auto used = static_cast<std::size_t>(bytes.rend() - last);
-  return VdsoImage{.entries = entries.value(),
-                   .tail = (used + 15) / 16 * 16,
-                   .size = bytes.size(),
-                   .avoid = what_to_avoid(image, entries.value(), used)};
-}
-
-bool in_reach(std::uint64_t from, std::uint64_t to) {
-  const auto distance = static_cast<std::int64_t>(to - (from + jump_length));
-  return distance == static_cast<std::int32_t>(distance);
-}
-
-std::uint64_t jump_word(std::uint64_t from, std::uint64_t to, std::uint64_t original) {
-  FL_ASSERT(in_reach(from, to));
-  const auto distance = static_cast<std::uint32_t>(to - (from + jump_length));
-  return (original & ~((std::uint64_t{1} << 40) - 1)) | std::uint64_t{distance} << 8 | jump_opcode;
-}
-
-std::uint64_t jump_target(std::uint64_t from, std::uint64_t word) {
-  if ((word & 0xff) != jump_opcode) return 0;
-  return from + jump_length + static_cast<std::uint64_t>(std::int64_t{static_cast<std::int32_t>(word >> 8)});
+  VdsoImage parsed{.entries = {}, .loaded_end = dynamic.value().loaded_end, .avoid = {}};
+  if (parsed.loaded_end > bytes.size()) return malformed("its loaded segment lies outside");
+  for (const std::string_view name : instructions.entry_names) {
+    const auto entry = find_entry(image, dynamic.value(), name, instructions);
+    if (!entry) return entry.error();
+    parsed.entries.push_back(entry.value());
+  }
+  parsed.avoid = what_to_avoid(bytes.first(parsed.loaded_end), parsed.entries, instructions);
+  return parsed;
 }
 
 }  // namespace faultline::live::clock

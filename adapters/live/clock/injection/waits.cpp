@@ -1,11 +1,9 @@
 #include "waits.hpp"
 
-#include <linux/audit.h>
 #include <linux/filter.h>
 #include <linux/futex.h>
 #include <linux/seccomp.h>
 #include <sys/prctl.h>
-#include <sys/ptrace.h>
 #include <sys/syscall.h>
 
 #include <algorithm>
@@ -61,7 +59,7 @@ Filter wait_filter() {
   futex.push_back(allow_call);
   const Filter by_flag{load_word(offset_of_argument(1)), BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, TIMER_ABSTIME, 0, 1),
                        stop_call, allow_call};
-  Filter filter{load_word(offsetof(seccomp_data, arch)), BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, AUDIT_ARCH_X86_64, 1, 0),
+  Filter filter{load_word(offsetof(seccomp_data, arch)), BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, audit_architecture, 1, 0),
                 allow_call, load_word(offsetof(seccomp_data, nr))};
   add_case(filter, SYS_futex, futex);
   add_case(filter, SYS_restart_syscall, {stop_call});
@@ -91,40 +89,39 @@ std::uint64_t share_filter(const Site& site, Pages& pages) {
 
 // The process loses the right to gain privileges only if it cannot have a filter otherwise.
 Result<std::int64_t> call_seccomp(Borrowed& thread, std::uint64_t program) {
-  const std::array<std::uint64_t, 3> arguments = {SECCOMP_SET_MODE_FILTER,
-                                                  SECCOMP_FILTER_FLAG_TSYNC | SECCOMP_FILTER_FLAG_SPEC_ALLOW, program};
-  auto result = thread.call(SYS_seccomp, arguments);
+  const SystemCall seccomp{
+      SYS_seccomp, {SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_TSYNC | SECCOMP_FILTER_FLAG_SPEC_ALLOW, program}};
+  auto result = thread.call(seccomp);
   if (!result || result.value() != -EACCES) return result;
-  const std::array<std::uint64_t, 5> no_new_privileges = {PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0};
-  if (auto dropped = thread.call(SYS_prctl, no_new_privileges); !dropped) return dropped;
-  return thread.call(SYS_seccomp, arguments);
+  if (auto dropped = thread.call({SYS_prctl, {PR_SET_NO_NEW_PRIVS, 1}}); !dropped) return dropped;
+  return thread.call(seccomp);
 }
 
-std::optional<AbsoluteWait> futex_wait_of(const user_regs_struct& registers) {
-  const auto flagged = static_cast<std::uint32_t>(registers.rsi);
+std::optional<AbsoluteWait> futex_wait_of(const SystemCall& call) {
+  const auto flagged = static_cast<std::uint32_t>(call.arguments[1]);
   const std::uint32_t operation = flagged & operation_mask;
   if (std::ranges::count(absolute_operations, operation) == 0) return std::nullopt;
   const bool is_on_wall = (flagged & FUTEX_CLOCK_REALTIME) != 0 || operation == FUTEX_LOCK_PI;
-  return AbsoluteWait{.clock = is_on_wall ? CLOCK_REALTIME : CLOCK_MONOTONIC, .argument = &user_regs_struct::r10};
+  return AbsoluteWait{.clock = is_on_wall ? CLOCK_REALTIME : CLOCK_MONOTONIC, .argument = 3};
 }
 
-std::optional<AbsoluteWait> wait_on_any_clock(pid_t tid, const user_regs_struct& r) {
+std::optional<AbsoluteWait> wait_on_any_clock(pid_t tid, const SystemCall& call) {
   using Kind = AbsoluteWait::Kind;
-  const auto number = [](std::uint64_t argument) { return static_cast<int>(argument); };
+  const auto number = [&](std::size_t argument) { return static_cast<int>(call.arguments[argument]); };
   // The process may have a filter of its own that stops further calls.
-  const bool is_absolute = (r.rsi & TIMER_ABSTIME) != 0;
+  const bool is_absolute = (call.arguments[1] & TIMER_ABSTIME) != 0;
   const auto by_flag = [&](Kind kind, clockid_t clock) {
-    return is_absolute ? std::optional(AbsoluteWait{kind, clock, &user_regs_struct::rdx}) : std::nullopt;
+    return is_absolute ? std::optional(AbsoluteWait{kind, clock, 2}) : std::nullopt;
   };
-  switch (r.orig_rax) {
-    case SYS_futex: return futex_wait_of(r);
-    case SYS_clock_nanosleep: return by_flag(Kind::sleep, number(r.rdi));
-    case SYS_timerfd_settime: return by_flag(Kind::timerfd, clock_of_timerfd(tid, number(r.rdi)));
-    case SYS_timer_settime: return by_flag(Kind::posix_timer, clock_of_posix_timer(tid, number(r.rdi)));
+  switch (call.number) {
+    case SYS_futex: return futex_wait_of(call);
+    case SYS_clock_nanosleep: return by_flag(Kind::sleep, number(0));
+    case SYS_timerfd_settime: return by_flag(Kind::timerfd, clock_of_timerfd(tid, number(0)));
+    case SYS_timer_settime: return by_flag(Kind::posix_timer, clock_of_posix_timer(tid, number(0)));
     case SYS_mq_timedsend:
-    case SYS_mq_timedreceive: return AbsoluteWait{Kind::sleep, CLOCK_REALTIME, &user_regs_struct::r8};
-    case futex_waitv_call: return AbsoluteWait{Kind::sleep, number(r.r8), &user_regs_struct::r10};
-    case futex_wait_call: return AbsoluteWait{Kind::sleep, number(r.r9), &user_regs_struct::r8};
+    case SYS_mq_timedreceive: return AbsoluteWait{Kind::sleep, CLOCK_REALTIME, 4};
+    case futex_waitv_call: return AbsoluteWait{Kind::sleep, number(4), 3};
+    case futex_wait_call: return AbsoluteWait{Kind::sleep, number(5), 4};
     default: return std::nullopt;
   }
 }
@@ -148,27 +145,25 @@ Result<void> install_wait_filter(Borrowed& thread, const Site& site, Pages& page
   return Error::environment("process " + std::to_string(site.undo.pid) + " cannot get a seccomp filter: " + reason);
 }
 
-std::optional<AbsoluteWait> wait_of(pid_t tid, const user_regs_struct& registers) {
-  const auto wait = wait_on_any_clock(tid, registers);
+std::optional<AbsoluteWait> wait_of(pid_t tid, const SystemCall& call) {
+  const auto wait = wait_on_any_clock(tid, call);
   const bool is_skewed = wait && wait->clock >= 0 && wait->clock < clock_count &&
                          wait->clock != CLOCK_PROCESS_CPUTIME_ID && wait->clock != CLOCK_THREAD_CPUTIME_ID;
-  return is_skewed && registers.*wait->argument != 0 ? wait : std::nullopt;
+  return is_skewed && call.arguments[wait->argument] != 0 ? wait : std::nullopt;
 }
 
 // The other calls that are continued this way are poll and the relative sleeps. Only a poll of 9, 137, 265 or 393
 // descriptors passes the first test, and it would need the same leftovers in three registers that it does not use.
-bool repeat_futex_wait(user_regs_struct& r) {
-  const bool is_futex_wait = (r.rsi & ~std::uint64_t{FUTEX_PRIVATE_FLAG | FUTEX_CLOCK_REALTIME}) == FUTEX_WAIT_BITSET &&
-                             static_cast<std::uint32_t>(r.r9) == FUTEX_BITSET_MATCH_ANY && r.r8 == 0 && r.r10 != 0;
-  if (r.orig_rax != SYS_restart_syscall || !is_futex_wait) return false;
-  r.orig_rax = SYS_futex;
-  return true;
+bool continues_futex_wait(const SystemCall& call) {
+  const auto& [word, operation, value, deadline, second_word, bits] = call.arguments;
+  return call.number == SYS_restart_syscall &&
+         (operation & ~std::uint64_t{FUTEX_PRIVATE_FLAG | FUTEX_CLOCK_REALTIME}) == FUTEX_WAIT_BITSET &&
+         static_cast<std::uint32_t>(bits) == FUTEX_BITSET_MATCH_ANY && second_word == 0 && deadline != 0;
 }
 
-Result<std::optional<std::int64_t>> read_deadline(pid_t tid, const user_regs_struct& registers,
-                                                  const AbsoluteWait& wait) {
+Result<std::optional<std::int64_t>> read_deadline(pid_t tid, const SystemCall& call, const AbsoluteWait& wait) {
   constexpr std::uint64_t latest_second = never / nanoseconds_per_second - 1;
-  const std::uint64_t address = registers.*wait.argument + offset_of_deadline(wait);
+  const std::uint64_t address = call.arguments[wait.argument] + offset_of_deadline(wait);
   const auto seconds = peek(tid, address + offsetof(timespec, tv_sec));
   if (!seconds) return seconds.error();
   const auto nanoseconds = peek(tid, address + offsetof(timespec, tv_nsec));
@@ -180,12 +175,12 @@ Result<std::optional<std::int64_t>> read_deadline(pid_t tid, const user_regs_str
   return deadline;
 }
 
-Result<void> redirect_deadline(pid_t tid, user_regs_struct registers, const AbsoluteWait& wait, std::int64_t deadline) {
+Result<void> redirect_deadline(pid_t tid, const Registers& registers, const AbsoluteWait& wait, std::int64_t deadline) {
   constexpr std::uint64_t red_zone = 128;  // A function may keep data this far below its stack pointer.
-  const std::uint64_t copy = (registers.rsp - red_zone - sizeof(itimerspec)) & ~std::uint64_t{15};
+  const std::uint64_t copy = (stack_of(registers) - red_zone - sizeof(itimerspec)) & ~std::uint64_t{15};
   std::vector<std::uint64_t> words;
   for (std::uint64_t offset = 0; offset < offset_of_deadline(wait); offset += 8) {
-    const auto word = peek(tid, registers.*wait.argument + offset);
+    const auto word = peek(tid, call_of(registers).arguments[wait.argument] + offset);
     if (!word) return word.error();
     words.push_back(word.value());
   }
@@ -194,8 +189,7 @@ Result<void> redirect_deadline(pid_t tid, user_regs_struct registers, const Abso
   for (std::size_t i = 0; i < words.size(); ++i) {
     if (auto written = poke(tid, copy + 8 * i, words[i]); !written) return written;
   }
-  registers.*wait.argument = copy;
-  if (trace_data(PTRACE_SETREGS, tid, registers) == 0) return {};
+  if (write_registers(tid, with_argument(registers, wait.argument, copy))) return {};
   return Error::environment("setting the registers of thread " + std::to_string(tid) + " failed");
 }
 

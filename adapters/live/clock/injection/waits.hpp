@@ -5,7 +5,6 @@
 #pragma once
 
 #include <sys/types.h>
-#include <sys/user.h>
 #include <time.h>
 
 #include <cstdint>
@@ -21,24 +20,22 @@ Result<void> install_wait_filter(Borrowed& thread, const Site& site, Pages& page
 
 struct AbsoluteWait {
   enum class Kind : std::uint8_t { sleep, timerfd, posix_timer };
-  using Register = decltype(user_regs_struct::rdi) user_regs_struct::*;
 
   Kind kind = Kind::sleep;
   clockid_t clock = CLOCK_REALTIME;
-  Register argument = nullptr;  // points to a timespec, or to the itimerspec of a timer
+  std::size_t argument = 0;  // the index of the one that points to a timespec, or to the itimerspec of a timer
 };
 
 // What a thread that the filter has stopped is about to wait for. Nothing if the wait needs no adjustment.
-std::optional<AbsoluteWait> wait_of(pid_t tid, const user_regs_struct& registers);
+std::optional<AbsoluteWait> wait_of(pid_t tid, const SystemCall& call);
 
-// The kernel continues an interrupted futex wait with restart_syscall and the deadline that it was given. This turns such
-// a call into the original one, whose arguments are still in the registers. Returns whether it did.
-bool repeat_futex_wait(user_regs_struct& registers);
+// The kernel continues an interrupted futex wait with restart_syscall and the deadline that it was given. Returns whether
+// this is such a call, which still has the arguments of the original one.
+bool continues_futex_wait(const SystemCall& call);
 
 // In nanoseconds. Nothing if it is invalid, disarms a timer, or is too far ahead to ever come.
-Result<std::optional<std::int64_t>> read_deadline(pid_t tid, const user_regs_struct& registers,
-                                                  const AbsoluteWait& wait);
+Result<std::optional<std::int64_t>> read_deadline(pid_t tid, const SystemCall& call, const AbsoluteWait& wait);
 // Makes the call wait until this true time. The caller restores the argument when the call returns.
-Result<void> redirect_deadline(pid_t tid, user_regs_struct registers, const AbsoluteWait& wait, std::int64_t deadline);
+Result<void> redirect_deadline(pid_t tid, const Registers& registers, const AbsoluteWait& wait, std::int64_t deadline);
 
 }  // namespace faultline::live::clock

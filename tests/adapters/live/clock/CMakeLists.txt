@@ -7,7 +7,7 @@ target_link_options(live_clock_target PRIVATE -fno-sanitize=all)
 faultline_tests(live_clock DEPENDS clock)
 add_dependencies(live_clock_test live_clock_target)
 
-# No tier builds for arm64, where a member that only x86-64 defines breaks the link.
+# No tier builds for a processor without clock faults, where a member that is missing breaks the link.
 add_library(live_clock_elsewhere OBJECT "${PROJECT_SOURCE_DIR}/adapters/live/clock/elsewhere/clock_fault.cpp")
 target_link_libraries(live_clock_elsewhere PRIVATE faultline::clock faultline_flags)
 add_dependencies(live_clock_test live_clock_elsewhere)

@@ -21,6 +21,7 @@ namespace faultline::live {
 namespace {
 
 using test::attached;
+using test::in_child;
 using test::Target;
 using namespace std::chrono_literals;
 using Kind = ClockChange::Kind;
@@ -30,18 +31,6 @@ constexpr double is_about = 200;
 std::string refusal(pid_t pid) {
   const auto fault = ClockFault::attach(pid, test::no_journal);
   return fault ? "" : fault.error().to_string();
-}
-
-// Runs in a child; true if it exits with 0.
-bool in_child(const std::function<bool()>& work) {
-  const pid_t pid = ::fork();
-  if (pid == 0) {
-    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-    ::_exit(work() ? 0 : 1);
-  }
-  int status = 0;
-  ::waitpid(pid, &status, 0);
-  return WIFEXITED(status) && WEXITSTATUS(status) == 0;
 }
 
 TEST(ClockFault, WorksHere) {
@@ -80,23 +69,15 @@ TEST(ClockFault, RefusesAProcessThatAnotherToolHasPatched) {
   ASSERT_EQ(::ptrace(PTRACE_SEIZE, target.pid(), nullptr, nullptr), 0);
   ASSERT_EQ(::ptrace(PTRACE_INTERRUPT, target.pid(), nullptr, nullptr), 0);
   ::waitpid(target.pid(), nullptr, __WALL);
-  const std::uint64_t foreign = clock::jump_word(entry.address, entry.address + 0x100000, entry.original);
+  const clock::InstructionSet& instructions = clock::native_instructions();
+  const std::uint64_t foreign =
+      instructions.replaced(entry.original, instructions.jump(entry.address, entry.address + 0x100000));
   ASSERT_EQ(::ptrace(PTRACE_POKETEXT, target.pid(), entry.address, foreign), 0);
   const std::string text = refusal(target.pid());
   EXPECT_NE(text.find("another tool has patched the vDSO"), std::string::npos) << text;
   ASSERT_EQ(::ptrace(PTRACE_POKETEXT, target.pid(), entry.address, entry.original), 0);
   ASSERT_EQ(::ptrace(PTRACE_DETACH, target.pid(), nullptr, nullptr), 0);
   EXPECT_EQ(refusal(target.pid()), "");
-}
-
-TEST(ClockFault, RefusesAProcessInATimeNamespaceOfItsOwn) {
-  FL_SKIP_UNLESS(running_as_root());
-  Target target({"0"}, [](const std::function<void()>& execute) {
-    constexpr int new_time = 0x80;  // CLONE_NEWTIME; takes effect at exec
-    if (::unshare(new_time) == 0) execute();
-  });
-  target.expect_ready();
-  EXPECT_NE(refusal(target.pid()).find("time namespace"), std::string::npos);
 }
 
 TEST(ClockFault, RefusesAProcessOfAnotherUser) {

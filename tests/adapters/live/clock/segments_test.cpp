@@ -179,8 +179,7 @@ class LocalStub {
     pages_ = static_cast<Pages*>(::mmap(nullptr, sizeof(Pages), PROT_READ | PROT_WRITE, MAP_SHARED, file_, 0));
     std::memcpy(pages_->code, stub_code().data(), stub_code().size());
     run_ = static_cast<std::byte*>(::mmap(nullptr, sizeof(Pages), PROT_READ | PROT_WRITE, MAP_SHARED, file_, 0));
-    ::mprotect(run_, page_size, PROT_READ | PROT_EXEC);
-    ::mprotect(run_ + page_size, page_size, PROT_READ);
+    ::mprotect(run_, offsetof(Pages, parameters), PROT_READ | PROT_EXEC);
   }
   ~LocalStub() {
     ::munmap(pages_, sizeof(Pages));
@@ -192,7 +191,7 @@ class LocalStub {
 
   template <class Function>
   [[nodiscard]] Function* entry(Entry which) const {
-    return reinterpret_cast<Function*>(run_ + stub_offsets().entries[which]);
+    return reinterpret_cast<Function*>(run_ + offsetof(Pages, code) + stub_offsets().entries[which]);
   }
   Pages& pages() { return *pages_; }
   // As the harness publishes.

@@ -113,6 +113,18 @@ class Target {
   std::FILE* out_ = nullptr;
 };
 
+// Runs in a child; true if it exits with 0.
+inline bool in_child(const std::function<bool()>& work) {
+  const pid_t pid = ::fork();
+  if (pid == 0) {
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    ::_exit(work() ? 0 : 1);
+  }
+  int status = 0;
+  ::waitpid(pid, &status, 0);
+  return WIFEXITED(status) && WEXITSTATUS(status) == 0;
+}
+
 inline Result<void> no_journal(const ClockUndo&) { return {}; }
 
 inline ClockFault attached(pid_t pid) {

@@ -1,8 +1,8 @@
 // ClockFault: the clocks of one running process, bent while it runs: jumped, slowed, frozen, strobed, and set right again.
 //
-// Linux on x86-64. The process may be any, also a static Go binary; nothing is preloaded, no other process and no clock of the machine is
-// touched. attach() stops its threads once, for well under a millisecond where it can, and patches the three clock entries of its vDSO
-// (clock_gettime, gettimeofday, time) to jump into three pages mapped nearby: code, parameters, counters. A change is then a store into the
+// Linux on x86-64 and arm64. The process may be any, also a static Go binary; nothing is preloaded, no other process and no clock of the
+// machine is touched. attach() stops its threads once, for well under a millisecond where it can, and patches the clock entries of its vDSO
+// (clock_gettime, gettimeofday, time) to jump into pages mapped nearby: code, parameters, counters. A change is then a store into the
 // parameter page that the process shares with us: nothing stops, and a strobe beats by itself.
 //
 // *wall* is CLOCK_REALTIME, its COARSE and TAI, gettimeofday and time, which always agree; *mono* is CLOCK_MONOTONIC, RAW, COARSE and
@@ -16,7 +16,7 @@
 // and takes another patch.
 //
 // Errors are of the environment and say what would help: no permission, a debugger in the way, another architecture, no vDSO, an entry that
-// somebody else has patched, no room near it, a time namespace of its own.
+// somebody else has patched, no room near it.
 //
 // Thread rules: one owner, one call at a time; any thread. Every call is bounded (about 10 s at worst).
 #pragma once

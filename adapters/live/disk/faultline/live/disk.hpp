@@ -1,6 +1,6 @@
 // DiskSupervisor: the disk of one running daemon, made to fail, to be slow, to be full, and to forget at a power loss what was not synced.
 //
-// Linux on x86-64, for any user: the child installs a seccomp filter before it executes its program and hands its listener over; from then
+// Linux on x86-64 and arm64, for any user: the child installs a seccomp filter before it executes its program and hands its listener over; from then
 // on the calls of the daemon and its children that may change files wait for us (seccomp_unotify(2)). Calls that are about no file below
 // the data directory go on at once. Writes, truncations and changes of folders are made here, on duplicates of the daemon's descriptors, so
 // that their order is exact, and are logged with what was there before; a sync is logged and goes on. Where the kernel lets a signal

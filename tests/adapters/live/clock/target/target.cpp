@@ -16,10 +16,14 @@
 //   until HOW CLOCK MS   answers `waiting`, waits until the clock (wall or mono) is MS milliseconds further by an absolute deadline
 //              (HOW: cond, sleep, timerfd or timer), and answers how far that clock and the true one have moved, in nanoseconds
 //   spawn      what a child that executes this program anew says to `read`
+//   sleep      answers `sleeping`, and sleeps for an hour by a relative nanosleep
+//   compute HOW   answers `computing`, computes without a system call until SIGUSR1 arrives, and answers `intact` or `corrupt`.
+//              With HOW = scalable it uses the SVE registers, if the processor has any
 //   quit
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
+#include <sys/auxv.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
@@ -28,6 +32,7 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <csignal>
 #include <cstdint>
 #include <cstdio>
 #include <cstring>
@@ -207,6 +212,68 @@ void answer_spawn() {
   ::waitpid(pid, nullptr, 0);
 }
 
+void answer_sleep() {
+  std::puts("sleeping");
+  std::fflush(stdout);
+  const timespec hour{.tv_sec = 3600, .tv_nsec = 0};
+  std::printf("woken %d\n", ::nanosleep(&hour, nullptr));
+}
+
+volatile std::sig_atomic_t is_told_to_stop = 0;
+
+bool plain_registers_survive() {
+  std::uint64_t rounds = 0, tripled = 0;
+  double counted = 0;
+  for (; is_told_to_stop == 0; ++rounds) {
+    tripled += 3;
+    counted += 1;
+    asm volatile("" : "+r"(tripled));
+  }
+  return tripled == 3 * rounds && counted == static_cast<double>(rounds);
+}
+
+// Every lane of a vector and of a predicate holds a value throughout.
+bool scalable_registers_survive() {
+#if defined(__aarch64__)
+  if ((::getauxval(AT_HWCAP) & HWCAP_SVE) != 0) {
+    std::uint64_t wrong_lanes = 0;
+    asm volatile(R"(
+      .arch_extension sve
+      ptrue p1.b
+      dup z1.b, 7
+    1:ldr w9, [%1]
+      cbz w9, 1b
+      ptrue p0.b
+      cmpeq p2.b, p1/z, z1.b, 7
+      not p2.b, p0/z, p2.b
+      cntp %0, p0, p2.b)"
+                 : "=r"(wrong_lanes)
+                 : "r"(&is_told_to_stop)
+                 : "x9", "v1", "cc", "memory");
+    return wrong_lanes == 0;
+  }
+#endif
+  return plain_registers_survive();
+}
+
+// The handler runs on an alternate stack, as all of Go's do.
+void answer_compute(bool is_scalable) {
+  static char handler_stack[1 << 17];
+  const stack_t alternate{.ss_sp = handler_stack, .ss_flags = 0, .ss_size = sizeof handler_stack};
+  ::sigaltstack(&alternate, nullptr);
+  struct sigaction action{};
+  action.sa_handler = [](int) { is_told_to_stop = 1; };
+  action.sa_flags = SA_ONSTACK;
+  ::sigaction(SIGUSR1, &action, nullptr);
+  is_told_to_stop = 0;
+  std::puts("computing");
+  std::fflush(stdout);
+  const bool survive = is_scalable ? scalable_registers_survive() : plain_registers_survive();
+  stack_t afterwards{};
+  ::sigaltstack(nullptr, &afterwards);
+  std::puts(survive && afterwards.ss_sp == handler_stack ? "intact" : "corrupt");
+}
+
 void answer_stats() {
   std::printf("loops=%lu backward=%lu corrupt=%lu signals=%lu threads=%lu\n", loops.load(), backward.load(),
               corrupt.load(), signals.load(), threads.load());
@@ -239,6 +306,8 @@ int main(int argc, char** argv) {
     if (command == "child") answer_child();
     if (command == "spawn") answer_spawn();
     if (command.starts_with("until ")) answer_until(command);
+    if (command == "sleep") answer_sleep();
+    if (command.starts_with("compute ")) answer_compute(command == "compute scalable");
     if (command == "quit") return 0;
     if (command == "exec") ::execv("/proc/self/exe", argv);
     std::fflush(stdout);

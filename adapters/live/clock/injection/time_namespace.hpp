@@ -1,0 +1,15 @@
+// Time namespaces, as Docker gives each container one. They move the monotonic clocks of their processes by fixed offsets.
+#pragma once
+
+#include <sys/types.h>
+
+#include <faultline/result.hpp>
+
+#include "pages.hpp"
+
+namespace faultline::live::clock {
+
+// All zero if the process is in this one's namespace.
+Result<NamespaceOffsets> namespace_offsets_of(pid_t pid);
+
+}  // namespace faultline::live::clock
