@@ -16,34 +16,35 @@
 #include "injection/instructions.hpp"
 #include "injection/tracer.hpp"
 
-// No instruction jumps through memory, so only the kernel can restore every register at once: by rt_sigreturn (139). It
-// reads nothing before uc_stack, which is 144 bytes into a signal frame, so the saved state begins there.
+// No instruction jumps through memory, so only the kernel can restore every register at once: by rt_sigreturn (139).
+//
+// A signal frame barely fits after the code of a vDSO. So the trampoline leaves out the frame's first bytes, up to the size
+// of the alternate stack, and its code lies 176 bytes into the frame, in the padding after the signal mask.
 asm(R"(
   .pushsection .rodata
-  .hidden fl_clock_trampoline, fl_clock_saved
-  .globl fl_clock_trampoline, fl_clock_saved
-  .balign 16
+  .hidden fl_clock_trampoline, fl_clock_trampoline_end
+  .globl fl_clock_trampoline, fl_clock_trampoline_end
+  .balign 4
 fl_clock_trampoline:
   svc 0
-  adr x0, 3f - 144
+  adr x0, . - 4 - 176
   mov sp, x0
   mov x8, 139
   svc 0
-  .balign 16
-fl_clock_saved:
-3:
+fl_clock_trampoline_end:
   .popsection
 )");
 
 extern "C" {
 [[gnu::visibility("hidden")]] extern const std::byte fl_clock_trampoline[];
-[[gnu::visibility("hidden")]] extern const std::byte fl_clock_saved[];
+[[gnu::visibility("hidden")]] extern const std::byte fl_clock_trampoline_end[];
 }
 
 namespace faultline::live::clock {
 namespace {
 
-static_assert(SYS_rt_sigreturn == 139 && sizeof(siginfo_t) + offsetof(ucontext_t, uc_stack) == 144);
+constexpr std::size_t first_saved = offsetof(ucontext_t, uc_stack.ss_size), code_offset = 16;
+static_assert(SYS_rt_sigreturn == 139 && sizeof(siginfo_t) + first_saved + code_offset == 176);
 
 constexpr std::size_t call_register = 8;
 constexpr int streaming_sve_registers = 0x40b;  // NT_ARM_SSVE, which older system headers lack
@@ -108,7 +109,7 @@ std::vector<std::byte> record_of(const RegisterSet& set) {
 
 const std::uint32_t audit_architecture = AUDIT_ARCH_AARCH64;
 const std::uint64_t system_call_size = 4;
-const std::size_t least_trampoline_size = 1024;
+const TrampolineLayout trampoline_layout{.code = code_offset, .spare = 48, .least_size = 976};
 
 const InstructionSet& native_instructions() { return arm64_instructions; }
 
@@ -187,23 +188,21 @@ std::vector<RegisterSet> read_vector_registers(pid_t tid) {
   return sets;
 }
 
-std::span<const std::byte> trampoline_code() { return {fl_clock_trampoline, fl_clock_saved}; }
+std::span<const std::byte> trampoline_code() { return {fl_clock_trampoline, fl_clock_trampoline_end}; }
 
 // The SVE registers are left out if there is no room for them, as in the vDSO. A thread loses them only if it was computing
 // with them, because no other thread of its process slept, and its tracer is killed before it is given back.
 std::vector<std::byte> trampoline(const ThreadState& state, std::size_t room) {
+  // The kernel ignores an alternate signal stack of size zero, and keeps the one that the thread has.
   ucontext_t context{};
-  context.uc_stack.ss_flags =
-      -1;  // The kernel ignores invalid flags, and so keeps the thread's alternate signal stack.
   std::memcpy(&context.uc_sigmask, &state.signal_mask, sizeof state.signal_mask);
   std::ranges::copy(state.registers.regs, context.uc_mcontext.regs);
   context.uc_mcontext.sp = state.registers.sp;
   context.uc_mcontext.pc = state.registers.pc;
   context.uc_mcontext.pstate = state.registers.pstate;
-  const auto frame =
-      bytes_of(context).first(offsetof(ucontext_t, uc_mcontext.__reserved)).subspan(offsetof(ucontext_t, uc_stack));
-  std::vector<std::byte> bytes(trampoline_code().begin(), trampoline_code().end());
-  bytes.insert(bytes.end(), frame.begin(), frame.end());
+  const auto frame = bytes_of(context).first(offsetof(ucontext_t, uc_mcontext.__reserved)).subspan(first_saved);
+  std::vector<std::byte> bytes(frame.begin(), frame.end());
+  std::ranges::copy(trampoline_code(), bytes.begin() + code_offset);
   // An empty header ends the records.
   for (const RegisterSet& set : state.vectors) {
     const auto record = record_of(set);

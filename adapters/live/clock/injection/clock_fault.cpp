@@ -8,7 +8,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <cstring>
 
 #include "patch.hpp"
 #include "segments.hpp"
@@ -73,11 +72,7 @@ Result<void> ClockFault::Impl::probe() {
     return Error::environment(who() + " has executed another program since its clocks were skewed",
                               "apply the clock fault again");
   const ThreadState& state = thread.value().state();
-  const auto resuming = trampoline(state, smallest_page);
-  char* const place = reinterpret_cast<char*>(pages->trampolines[trampolines_lost]);
-  std::memcpy(place, resuming.data(), resuming.size());
-  __builtin___clear_cache(place, place + resuming.size());
-  const std::uint64_t resume = site.pages + trampolines_lost * smallest_page + system_call_size;
+  const std::uint64_t resume = site.pages + share_trampoline(*pages, trampolines_lost, state);
   const Registers at_probe =
       moved_to(state.registers, site.pages + offsetof(Pages, code) + stub_offsets().probe, site.pages + sizeof(Pages));
   std::uint64_t* generation = &pages->scratch.generation;

@@ -59,18 +59,6 @@ bool is_our_jump(pid_t pid, std::uint64_t address, std::uint64_t word, std::uint
   return origin.magic == origin_magic && origin.originals[entry] == pristine;
 }
 
-// The name follows the trampoline, with a zero at its end.
-std::size_t room_needed() { return least_trampoline_size + file_name.size() + 1; }
-static_assert((file_name.size() + 1) % 16 == 0);
-
-// Whether a harness that was killed can have left this byte in the tail: of the trampoline, the state it saved or the file's name.
-bool is_our_litter(std::size_t offset, std::byte byte) {
-  if (offset < trampoline_code().size()) return byte == trampoline_code()[offset];
-  if (offset < least_trampoline_size) return true;
-  const std::size_t letter = offset - least_trampoline_size;
-  return letter < file_name.size() && byte == static_cast<std::byte>(file_name[letter]);
-}
-
 // A process's vDSO, beside what it began as.
 struct Vdso {
   Mapping mapping;
@@ -97,19 +85,17 @@ Result<Vdso> read_vdso(pid_t pid) {
 }
 
 Result<Site> with_tail(Site site, const Vdso& vdso) {
-  if (vdso.image.loaded_end + room_needed() > vdso.bytes.size()) {
-    return Error::environment(
-        "the vDSO of this kernel has no " + std::to_string(room_needed()) + " bytes after its code",
-        "run another build of the kernel");
+  const std::size_t size = trampoline_layout.least_size;
+  if (vdso.image.loaded_end + size > vdso.bytes.size()) {
+    return Error::environment("the vDSO of this kernel has no " + std::to_string(size) + " bytes after its code",
+                              "run another build of the kernel");
   }
-  const auto found = std::span(vdso.bytes).last(room_needed()), pristine = std::span(vdso.pristine).last(room_needed());
-  for (std::size_t i = 0; i < found.size(); ++i) {
-    if (found[i] == pristine[i] || found[i] == std::byte{0}) continue;
-    if (!is_our_litter(i, found[i])) return foreign_patch(site.undo.pid);
-    site.littered = true;
-  }
+  const auto found = std::span(vdso.bytes).last(size), pristine = std::span(vdso.pristine).last(size);
+  const auto is_unused = [](std::byte now, std::byte before) { return now == before || now == std::byte{0}; };
+  site.littered = word_at(found, trampoline_layout.code) == word_at(trampoline_code(), 0);
+  if (!site.littered && !std::ranges::equal(found, pristine, is_unused)) return foreign_patch(site.undo.pid);
   const auto restored = site.littered ? pristine : found;
-  site.tail = vdso.mapping.end - room_needed();
+  site.tail = vdso.mapping.end - size;
   site.tail_bytes.assign(restored.begin(), restored.end());
   return site;
 }
@@ -144,11 +130,16 @@ Error call_failed(const char* call, std::int64_t result) {
       "allow it in the seccomp policy of the process");
 }
 
+// The instruction cache of arm64 does not follow writes by itself.
+void share_code(std::byte* place, std::span<const std::byte> code) {
+  std::memcpy(place, code.data(), code.size());
+  __builtin___clear_cache(reinterpret_cast<char*>(place), reinterpret_cast<char*>(place + code.size()));
+}
+
 void fill(Pages& pages, const Site& site) {
   const auto code = stub_code();
   FL_ASSERT(code.size() <= sizeof pages.code);
-  std::memcpy(pages.code, code.data(), code.size());
-  __builtin___clear_cache(reinterpret_cast<char*>(pages.code), reinterpret_cast<char*>(pages.code + code.size()));
+  share_code(pages.code, code);
   pages.origin.magic = origin_magic;
   pages.parameters.namespace_offsets = site.namespace_offsets;
   // Where the vDSO has no time(), the probe calls the stub's.
@@ -236,17 +227,24 @@ Result<Site> inspect(pid_t pid) {
   return with_entries(std::move(placed).value(), vdso.value());
 }
 
-Result<void> wipe_tail(pid_t tid, const Site& site) { return poke_bytes(tid, site.tail, site.tail_bytes); }
+// The first word of the code goes last, because what a killed tracer has left is recognised by it.
+Result<void> wipe_tail(pid_t tid, const Site& site) {
+  std::vector<std::byte> all_but_the_mark = site.tail_bytes;
+  std::memcpy(all_but_the_mark.data() + trampoline_layout.code, trampoline_code().data(), sizeof(std::uint64_t));
+  if (auto wiped = poke_bytes(tid, site.tail, all_but_the_mark); !wiped) return wiped;
+  return poke(tid, site.tail + trampoline_layout.code, word_at(site.tail_bytes, trampoline_layout.code));
+}
 
 Result<void> clear_tail(const Site& site) {
-  const Range tail{site.tail, site.tail + room_needed()};
+  const Range tail{site.tail, site.tail + site.tail_bytes.size()};
   auto halt = Halt::all_of(site.undo.pid, {.places = {tail}, .returns = {tail}});
   if (!halt) return halt.error();
   return wipe_tail(halt.value().tid(), site);
 }
 
 Result<PagesView> map_pages(Borrowed& thread, const Site& site) {
-  const std::uint64_t name = site.tail + least_trampoline_size;
+  static_assert(file_name.size() == 15);  // With the zero that ends it, it fills the spare bytes.
+  const std::uint64_t name = site.tail + trampoline_layout.spare;
   if (auto settled = thread.settle(site.tail); !settled) return settled.error();
   if (auto written = poke_bytes(thread.tid(), name, std::as_bytes(std::span(file_name))); !written)
     return written.error();
@@ -263,6 +261,13 @@ Result<PagesView> map_pages(Borrowed& thread, const Site& site) {
   if (auto wiped = wipe_tail(thread.tid(), site); !wiped) return wiped.error();
   if (!mapped) return mapped.error();
   return view;
+}
+
+std::uint64_t share_trampoline(Pages& pages, std::size_t index, const ThreadState& state) {
+  constexpr std::size_t margin = 16;  // Nothing is mapped before the first one.
+  const auto bytes = trampoline(state, smallest_page - margin);
+  share_code(pages.trampolines[index] + margin, bytes);
+  return index * smallest_page + margin + trampoline_layout.code + system_call_size;
 }
 
 bool has_pages(const ClockUndo& undo) {

@@ -58,6 +58,9 @@ Result<void> clear_tail(const Site& site);
 // Maps the pages in the process through a borrowed thread, filled with code and neutral parameters, and gives the thread back.
 Result<PagesView> map_pages(Borrowed& thread, const Site& site);
 
+// Fills one of Pages::trampolines, and returns the offset in Pages at which a thread resumes by it.
+std::uint64_t share_trampoline(Pages& pages, std::size_t index, const ThreadState& state);
+
 // Writes every entry; REQUIRES: no thread of the process can be where Site::avoid says. `tid` is stopped by this thread.
 Result<void> put_in(pid_t tid, const ClockUndo& undo);
 // Writes back what put_in() changed, with no thread at InstructionSet::torn_by_jump() of an entry. True: there was something; an error if an entry holds

@@ -63,11 +63,16 @@ struct ThreadState {
   std::uint64_t signal_mask = 0;
 };
 
-// A trampoline is a system call instruction, then code that resumes a ThreadState without a tracer, and then that state.
-// It runs at any address that is a multiple of 16.
+// A trampoline has a system call instruction, then code that resumes a ThreadState without a tracer, and that state. It
+// runs at any address that is a multiple of 16 and has 16 readable bytes before it.
+struct TrampolineLayout {
+  std::size_t code = 0;        // the offset of the system call instruction
+  std::size_t spare = 0;       // the offset of 16 bytes that may hold the argument of a call
+  std::size_t least_size = 0;  // a multiple of 16
+};
+extern const TrampolineLayout trampoline_layout;
 std::span<const std::byte> trampoline_code();
-extern const std::size_t least_trampoline_size;  // a multiple of 16
-// REQUIRES: room >= least_trampoline_size.
+// REQUIRES: room >= TrampolineLayout::least_size.
 std::vector<std::byte> trampoline(const ThreadState& state, std::size_t room);
 
 // Whether these words of a stack look like the part of a signal frame that begins with the address to return to.

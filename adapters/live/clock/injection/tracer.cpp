@@ -284,10 +284,14 @@ Result<void> Borrowed::displace(const Registers& registers) {
   return {};
 }
 
+// The code is written first, because what a killed tracer has left is recognised by it.
 Result<void> Borrowed::settle(std::uint64_t place) {
-  if (auto written = poke_bytes(tid_, place, trampoline(original_, least_trampoline_size)); !written) return written;
-  trampoline_ = place;
-  return displace(moved_to(original_.registers, place + system_call_size, stack_of(original_.registers)));
+  const std::uint64_t code = place + trampoline_layout.code;
+  if (auto written = poke_bytes(tid_, code, trampoline_code()); !written) return written;
+  if (auto written = poke_bytes(tid_, place, trampoline(original_, trampoline_layout.least_size)); !written)
+    return written;
+  trampoline_ = code;
+  return displace(moved_to(original_.registers, code + system_call_size, stack_of(original_.registers)));
 }
 
 Result<std::int64_t> Borrowed::call(const SystemCall& call) {

@@ -94,8 +94,8 @@ class Borrowed {
 
   pid_t tid_ = 0;  // 0: moved from, or let go
   ThreadState original_;
-  std::uint64_t trampoline_ = 0;
-  bool displaced_ = false;  // its registers are not its own
+  std::uint64_t trampoline_ = 0;  // the address of its system call instruction
+  bool displaced_ = false;        // its registers are not its own
   bool stays_traced_ = false;
 };
 

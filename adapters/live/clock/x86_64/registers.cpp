@@ -6,6 +6,7 @@
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
 
+#include <algorithm>
 #include <cstring>
 
 #include "injection/instructions.hpp"
@@ -85,7 +86,7 @@ Registers restarted(Registers r) {
 
 const std::uint32_t audit_architecture = AUDIT_ARCH_X86_64;
 const std::uint64_t system_call_size = 2;
-const std::size_t least_trampoline_size = 320;
+const TrampolineLayout trampoline_layout{.code = 0, .spare = 320, .least_size = 336};
 
 const InstructionSet& native_instructions() { return x86_64_instructions; }
 
@@ -168,7 +169,7 @@ std::vector<std::byte> trampoline(const ThreadState& state, std::size_t room) {
                              state.signal_mask};
   const auto code = trampoline_code();
   std::vector<std::byte> bytes(code.size() + sizeof saved);
-  FL_ASSERT(bytes.size() <= room);
+  FL_ASSERT(bytes.size() <= std::min(room, trampoline_layout.spare));
   std::memcpy(bytes.data(), code.data(), code.size());
   std::memcpy(bytes.data() + code.size(), &saved, sizeof saved);
   return bytes;

@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 #include <sys/syscall.h>
 
-#include <cstring>
 #include <string>
 
 #include "adapters/live/clock/injection/patch.hpp"
@@ -87,11 +86,9 @@ TEST(BorrowedThread, ResumesByItselfFromTheSharedPagesWithAllOfItsRegisters) {
   const auto leave_in_pages = [](clock::Borrowed& thread, const clock::Site& site) {
     const auto pages = clock::map_pages(thread, site);
     if (!pages || !thread.settle(site.tail) || !thread.call({.number = SYS_getpid})) return;
-    const auto code = clock::trampoline(thread.state(), clock::smallest_page);
-    std::memcpy(pages.value()->trampolines[0], code.data(), code.size());
+    const std::uint64_t resume = site.pages + clock::share_trampoline(*pages.value(), 0, thread.state());
     const clock::Registers& own = thread.state().registers;
-    clock::write_registers(thread.tid(),
-                           clock::moved_to(own, site.pages + clock::system_call_size, clock::stack_of(own)));
+    clock::write_registers(thread.tid(), clock::moved_to(own, resume, clock::stack_of(own)));
     ::_exit(0);
   };
   EXPECT_TRUE(test::in_child([&] {

@@ -64,12 +64,11 @@ test::Bytes vdso_of(pid_t pid) {
 void leave_a_trampoline(pid_t pid) {
   const auto site = clock::inspect(pid);
   ASSERT_TRUE(site.ok()) << site.error().to_string();
-  test::in_child([&] {
-    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  EXPECT_TRUE(test::in_child([&] {
     auto thread = clock::Borrowed::any_of(pid);
     ::_exit(thread && thread.value().settle(site.value().tail) ? 0 : 1);
     return false;
-  });
+  }));
 }
 
 // The test below runs this one again under each synthetic vDSO.

@@ -80,6 +80,18 @@ TEST(ClockFault, RefusesAProcessThatAnotherToolHasPatched) {
   EXPECT_EQ(refusal(target.pid()), "");
 }
 
+TEST(ClockFault, RefusesAProcessInWhoseVdsoAnotherToolHasPutCode) {
+  Target target;
+  target.expect_ready();
+  const auto site = clock::inspect(target.pid());
+  ASSERT_TRUE(site.ok());
+  {
+    const auto thread = clock::Borrowed::any_of(target.pid());
+    ASSERT_TRUE(clock::poke(thread.value().tid(), site.value().tail + 256, 0x1122334455667788).ok());
+  }
+  EXPECT_NE(refusal(target.pid()).find("another tool has patched the vDSO"), std::string::npos);
+}
+
 TEST(ClockFault, RefusesAProcessOfAnotherUser) {
   FL_SKIP_UNLESS(running_as_root());
   Target target;

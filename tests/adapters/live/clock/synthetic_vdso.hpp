@@ -100,8 +100,8 @@ inline std::vector<std::uint32_t> hash_table(std::span<const std::string_view> n
 }
 
 inline Bytes synthetic_vdso(const Layout& layout, std::size_t size, Elf64_Sxword hash = DT_HASH) {
-  // What Debian's kernel for arm64 has after its loaded segment, not counting the zeros: section headers and their names.
-  constexpr std::size_t unloaded = 1056;
+  // What Debian 13's kernel for arm64 has after its loaded segment, not counting the zeros: section headers and their names.
+  constexpr std::size_t unloaded = 984;
   const std::size_t loaded = layout.has_room ? 0x500 : size - unloaded;
   Bytes image(size);
   std::fill_n(image.data() + entries_offset, loaded + unloaded - entries_offset, std::byte{0xcc});
