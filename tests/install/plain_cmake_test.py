@@ -57,6 +57,14 @@ class PlainCMake(AsAUser):
         self.assertEqual(set(self.levels(calls).values()), {'-O1'})
         self.assertIn('-DNDEBUG', calls[CHECKER])
 
+    def test_unpacked_boost_headers_come_before_the_installed_ones_for_every_source(self) -> None:
+        self.sh(f'mkdir tree; ln -s {ROOT}/{{CMakeLists.txt,history,checker,workloads,nemesis,reports,adapters}} tree/; cp -r {ROOT}/.cmake tree/')
+        self.write('tree/build/boost/boost/version.hpp', '#define BOOST_VERSION 199900\n')
+        self.sh('cmake -S tree -B build -G Ninja -DFAULTLINE_PARTS=libraries -DCMAKE_DISABLE_FIND_PACKAGE_Boost=ON')
+        calls = [entry['command'] for entry in json.loads(self.read('build/compile_commands.json'))]
+        self.assertTrue(any('faultline_simulator' in call for call in calls))
+        self.assertEqual([call for call in calls if f' -isystem {self.folder}/tree/build/boost ' not in call], [])
+
     def test_an_upgraded_package_removes_the_precompiled_headers_and_a_new_one_does_not(self) -> None:
         def survives(*packages: str) -> bool:
             self.write('tools/dpkg-query', '#!/bin/sh\n' + ''.join(f"echo '{package}'\n" for package in packages))

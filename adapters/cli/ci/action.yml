@@ -38,13 +38,13 @@ runs:
           fetch "" >"$RUNNER_TEMP/faultline.deb"
           sudo=$([ "$(id -u)" = 0 ] || echo sudo)
           $sudo apt-get update
-          $sudo apt-get install -y "$RUNNER_TEMP/faultline.deb"
+          $sudo apt-get install -y --no-remove "$RUNNER_TEMP/faultline.deb"
         fi
     # A native crash gets its stack from a core file. A runner of your own keeps its settings.
     - shell: bash
       run: |
         if [ "${RUNNER_ENVIRONMENT-}" = github-hosted ]; then
-          { sudo sysctl kernel.core_pattern=core && sudo apt-get update && sudo apt-get install -y elfutils; } || echo "::warning::no native stacks"
+          { sudo sysctl kernel.core_pattern=core && sudo apt-get update && sudo apt-get install -y --no-remove elfutils; } || echo "::warning::no native stacks"
         fi
     - shell: bash
       env:
