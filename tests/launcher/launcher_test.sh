@@ -80,6 +80,26 @@ expect "$(cat "$scratch/out")" ""
 grep -q 'main.cpp.*error' "$scratch/log"
 grep -q 'the build failed; the whole log is' "$scratch/log"
 
+# The cause of a failure is shown, wherever in the log it is. The first argument is a line for the end of CMakeLists.txt.
+fails_with() {
+  local pattern code=0
+  cp "$scratch/CMakeLists.txt" "$scratch/intact"
+  echo "$1" >>"$scratch/CMakeLists.txt"
+  "$scratch/faultline" check 2>"$scratch/log" || code=$?
+  mv "$scratch/intact" "$scratch/CMakeLists.txt" && touch "$scratch/CMakeLists.txt"
+  expect "$code" 3
+  for pattern in "${@:2}"; do grep -q "$pattern" "$scratch/log" || expect "$(cat "$scratch/log")" "$pattern"; done
+}
+compiler_that() {
+  printf '#!/bin/bash\nLC_ALL=C\n%s\n' "$1" | install /dev/stdin "$scratch/compiler"
+  echo "set_target_properties(faultline-check PROPERTIES CXX_COMPILER_LAUNCHER $scratch/compiler)"
+}
+fails_with 'find_package(Absent 1.81 REQUIRED)' '^CMake Error at CMakeLists.txt' 'Could not find a package configuration file'
+fails_with "$(compiler_that 'seq -f "required from %g" 100; echo "main.cpp:1: error: the cause"; exit 1')" 'error: the cause'
+expect "$(grep -c 'killed\|is full' "$scratch/log")" 0
+fails_with "$(compiler_that 'kill -KILL $$')" 'the compiler was killed.*memory'
+fails_with "$(compiler_that 'echo object >/dev/full')" 'a disk is full'
+
 # A link to the launcher finds its tree.
 say three 0
 ln -s "$scratch/faultline" "$scratch/.ci/linked"
