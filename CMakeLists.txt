@@ -17,7 +17,7 @@ set(parts libraries)
 if(PROJECT_IS_TOP_LEVEL)
   set(parts all)
 endif()
-set(FAULTLINE_PARTS ${parts} CACHE STRING "libraries; portable, with the verbs that need nothing of Linux; or all")
+set(FAULTLINE_PARTS ${parts} CACHE STRING "libraries; portable, with the verbs that need nothing of Linux; agent; or all")
 
 # The tests need all parts. The launcher's build leaves them out until tests/run asks for them.
 set(can_test OFF)
@@ -42,6 +42,13 @@ include(FaultlineBoost)
 
 find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
+# The agent needs only the headers of those two, so a cross compiler can build it without any library for its architecture.
+if(FAULTLINE_PARTS STREQUAL "agent")
+  faultline_room(base DIR history/base)
+  add_subdirectory(adapters/live/clock)
+  add_subdirectory(adapters/live/agent)
+  return()
+endif()
 find_package(simdjson REQUIRED)
 # Of the libraries only faultline::sim needs these.
 set(needed REQUIRED)

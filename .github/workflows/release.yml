@@ -33,6 +33,11 @@ jobs:
         run: tests/install/released dist
       - if: matrix.parts == 'amd64'
         run: tests/install/static-archive dist/faultline-linux-amd64.tar.gz
+      - if: matrix.parts == 'arm64'
+        name: Check that the archive has the agent for x86-64 hosts, and that this runs
+        run: |
+          tar -xzf dist/faultline-linux-arm64.tar.gz -C /tmp faultline/bin/faultline-agent-amd64
+          /tmp/faultline/bin/faultline-agent-amd64 checksum LICENSE
       - uses: actions/upload-artifact@v6
         with:
           name: archive-${{ matrix.parts }}

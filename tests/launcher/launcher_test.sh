@@ -16,7 +16,8 @@ cmake_minimum_required(VERSION 3.25)
 project(tiny LANGUAGES CXX)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 file(WRITE ${CMAKE_BINARY_DIR}/uses "${FAULTLINE_FAST_FOR}")
-foreach(program faultline faultline-fast faultline-check faultline-check-fast faultline-local faultline-run raftd faultline-agent)
+foreach(program faultline faultline-fast faultline-check faultline-check-fast faultline-local faultline-run raftd faultline-agent
+                faultline-agent-arm64)
   add_executable(${program} adapters/main.cpp)
 endforeach()
 END
@@ -99,6 +100,20 @@ fails_with "$(compiler_that 'seq -f "required from %g" 100; echo "main.cpp:1: er
 expect "$(grep -c 'killed\|is full' "$scratch/log")" 0
 fails_with "$(compiler_that 'kill -KILL $$')" 'the compiler was killed.*memory'
 fails_with "$(compiler_that 'echo object >/dev/full')" 'a disk is full'
+
+# The agent for the other architecture is kept up to date once the user has built it.
+say old 0
+"$scratch/faultline" doctor --heal >/dev/null 2>&1
+other_agent=$scratch/build/quick/bin/faultline-agent-arm64
+[ ! -e "$other_agent" ]
+cmake --build "$scratch/build/quick" --target faultline-agent-arm64 >/dev/null
+say new 0
+"$scratch/faultline" doctor --heal >/dev/null 2>&1
+expect "$("$other_agent" agent)" "new agent"
+rm "$other_agent"
+"$scratch/faultline" doctor --heal >/dev/null 2>&1
+[ -x "$other_agent" ]
+rm "$other_agent" "$scratch/build/quick/.built-faultline-agent-arm64"
 
 # A link to the launcher finds its tree.
 say three 0

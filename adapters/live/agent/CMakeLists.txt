@@ -29,3 +29,6 @@ set_source_files_properties(${root}/adapters/live/clock/injection/stub.cpp PROPE
 faultline_batch(faultline-agent ${CMAKE_CURRENT_SOURCE_DIR})
 set_target_properties(faultline-agent PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin")
 install(TARGETS faultline-agent RUNTIME DESTINATION "${CMAKE_INSTALL_BINDIR}")
+if(NOT FAULTLINE_PARTS STREQUAL "agent")
+  include(OtherArchitecture.cmake)
+endif()

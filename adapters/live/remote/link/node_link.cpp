@@ -13,6 +13,7 @@
 
 #include "adapters/live/agent/wire/hex.hpp"
 #include "adapters/live/local/procfs.hpp"
+#include "architecture.hpp"
 #include "history/base/phrases.hpp"
 #include "history/base/sha256.hpp"
 
@@ -29,7 +30,7 @@ constexpr std::size_t shown_digits = 16;  // of a checksum, in the name of a fil
 
 Error wrong_checksum(const std::string& there, const fs::path& local) {
   return Error::bad_input("the upload " + there + " has a different checksum than " + local.string(),
-                          "check that the node runs x86-64 Linux, and that its state directory is not mounted noexec");
+                          "choose a `state` directory in the inventory that is not mounted noexec");
 }
 
 std::uint64_t random_seed() {
@@ -279,22 +280,33 @@ Result<std::string> NodeLink::place(const fs::path& local, const std::string& ch
 }
 
 // One command, for a shell may take long to start: makes the state folder, looks for the agent in it, and sweeps if it is there.
+// A node of the other architecture takes a second command. It must not run the wrong agent, which it may be able to emulate.
 Result<std::vector<Swept>> NodeLink::ready_node() {
   const std::string agent = "bin/faultline-agent-" + options_.agent.checksum.substr(0, shown_digits);
-  const std::string script = "pwd; umask 022; mkdir -p " + shell_quoted(options_.state + "/bin") + " && cd " +
-                             shell_quoted(options_.state) + " && pwd || exit 1; [ \"$(" + agent + " checksum " + agent +
-                             " 2>/dev/null)\" = " + options_.agent.checksum + " ] || exit 0; echo ready; exec " +
-                             (options_.node.sudo ? "sudo -n -- " : "") + "\"$PWD\"/" + agent +
-                             " sweep --state \"$PWD\" --node " + shell_quoted(options_.node.name);
+  const std::string script = fmt::format(
+      R"sh(pwd; umask 022; mkdir -p {0}/bin && cd {0} && pwd || exit 1; p=$(uname -sm); echo "$p"; )sh"
+      R"sh(case $p in ''|*{1}) ;; *) exit 0; esac; [ "$({2} checksum {2} 2>/dev/null)" = {3} ] || exit 0; )sh"
+      R"sh(echo ready; exec {4}"$PWD"/{2} sweep --state "$PWD" --node {5})sh",
+      shell_quoted(options_.state), shell_quoted(platform_of_program(options_.agent.file)), agent,
+      options_.agent.checksum, options_.node.sudo ? "sudo -n -- " : "", shell_quoted(options_.node.name));
   for (const bool last : {false, true}) {
     auto said = run(script);
     if (!said) return said.error();
     const auto lines = split(said.value(), '\n');
-    if (lines.size() < 2) return Error::environment("its shell says: " + escape_controls(clip(said.value(), 200)));
+    if (lines.size() < 3) return Error::environment("its shell says: " + escape_controls(clip(said.value(), 200)));
     home_ = lines[0];
     state_ = lines[1];
+    platform_ = lines[2];
     agent_path_ = state_ + "/" + agent;
-    if (lines.size() > 2 && lines[2] == "ready") return parse_swept(said.value());
+    if (lines.size() > 3 && lines[3] == "ready") return parse_swept(said.value());
+    const auto needed = agent_for(platform_, options_.agent.file);
+    if (!needed) return needed.error();
+    if (needed.value() != options_.agent.file) {
+      auto other = agent_at(needed.value());
+      if (!other) return other.error();
+      options_.agent = std::move(other).value();
+      return ready_node();
+    }
     if (last) break;
     if (auto sent = send_program(options_.agent.file, agent_path_); !sent) return sent.error();
   }
@@ -378,6 +390,7 @@ Result<std::string> NodeLink::upload(const fs::path& local) {
                               "correct `upload` in the inventory");
   return in_thread<Result<std::string>>([&]() -> Result<std::string> {
     return retry([&]() -> Result<std::string> {
+      if (auto runs = check_runs_on(platform_, local); !runs) return runs.error();
       if (auto reached = reach(); !reached) return reached.error();
       return place(local, program.value().checksum, local.filename().string());
     });

@@ -71,7 +71,7 @@ struct LinkOptions {
   std::string state;  // folder on the node
   std::string run_id;
   Duration time_to_live{};
-  AgentProgram agent;
+  AgentProgram agent;  // connect() replaces it if the node has the other architecture
   int attempts = 5;
   Duration first_pause = std::chrono::milliseconds(200);
 };
@@ -91,7 +91,7 @@ class NodeLink {
   Result<Json> start_keeper();
   // REQUIRES: start_keeper() succeeded. An error of the node's own leaves the connection alone.
   Result<Json> ask(Json request, Duration limit = std::chrono::seconds(30));
-  // Copies a local file to the node, under its checksum; the path there.
+  // Copies a local file to the node, under its checksum; the path there. A program of another architecture is refused.
   Result<std::string> upload(const std::filesystem::path& local);
   // Copies these files, and all files of the folder, to the local folder; those that are not there are left out. clock.json says how
   // to read their times.
@@ -142,6 +142,7 @@ class NodeLink {
 
   LinkOptions options_;
   std::string home_, state_, agent_path_;  // on the node, absolute
+  std::string platform_;                   // see architecture.hpp
   std::atomic<bool> lost_{false};
   std::optional<Error> loss_;     // written before lost_ is set, never after
   std::optional<Error> refusal_;  // A refused login or host key is never tried again.
