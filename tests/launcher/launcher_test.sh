@@ -98,6 +98,8 @@ compiler_that() {
 fails_with 'find_package(Absent 1.81 REQUIRED)' '^CMake Error at CMakeLists.txt' 'Could not find a package configuration file'
 fails_with "$(compiler_that 'seq -f "required from %g" 100; echo "main.cpp:1: error: the cause"; exit 1')" 'error: the cause'
 expect "$(grep -c 'killed\|is full' "$scratch/log")" 0
+# A step that is a build of its own, as that of the other agent is, prints Ninja's lines too.
+fails_with "$(compiler_that 'printf "%s\n" "[1/2] Building" "FAILED: inner.o" command "inner.cpp:1: error"; exit 1')" 'inner.cpp:1: error'
 fails_with "$(compiler_that 'kill -KILL $$')" 'the compiler was killed.*memory'
 fails_with "$(compiler_that 'echo object >/dev/full')" 'a disk is full'
 

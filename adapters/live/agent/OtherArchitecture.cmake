@@ -9,9 +9,10 @@ else()
 endif()
 set(build ${CMAKE_BINARY_DIR}/${other}.build)
 set(program ${CMAKE_BINARY_DIR}/bin/${other})
-# Flags in the environment, such as -march=native, are meant for this machine's compiler.
+# Flags in the environment, such as -march=native, are meant for this machine's compiler. An attempt without the cross compiler
+# leaves a cache with which later ones fail, hence --fresh, which keeps the objects.
 add_custom_target(${other} VERBATIM
-  COMMAND ${CMAKE_COMMAND} -E env --unset=CXXFLAGS --unset=LDFLAGS ${CMAKE_COMMAND} -S ${PROJECT_SOURCE_DIR} -B ${build} -G Ninja
+  COMMAND ${CMAKE_COMMAND} -E env --unset=CXXFLAGS --unset=LDFLAGS ${CMAKE_COMMAND} --fresh -S ${PROJECT_SOURCE_DIR} -B ${build} -G Ninja
           -DFAULTLINE_PARTS=agent -DCMAKE_BUILD_TYPE=$<IF:$<CONFIG:Quick>,Quick,Release> -DCMAKE_SYSTEM_NAME=Linux
           -DCMAKE_SYSTEM_PROCESSOR=${processor} -DCMAKE_CXX_COMPILER=${processor}-linux-gnu-g++
           -Dfmt_DIR=${fmt_DIR} -Dnlohmann_json_DIR=${nlohmann_json_DIR}
