@@ -16,6 +16,8 @@ std::map<std::string, std::string> clean_environment() {
   std::map<std::string, std::string> clean{{"NO_PROXY", "*"}, {"no_proxy", "*"}};
   for (char** entry = environ; *entry != nullptr; ++entry) {
     const std::string_view text(*entry);
+    // Upstream's etcd 3.4 does not start on arm64 without this one, which configures nothing else.
+    if (text.starts_with("ETCD_UNSUPPORTED_ARCH=")) continue;
     if (text.starts_with("ETCD_")) clean.emplace(text.substr(0, text.find('=')), "");
   }
   return clean;

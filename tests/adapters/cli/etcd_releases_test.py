@@ -173,3 +173,11 @@ class Pinned(AsAUser):
         self.expect(f'{hunt} --known etcd', None, 'Known: .*etcd issue #18667, fixed in 3.7.0')
         self.assertIn(self.code, (0, 2), self.said)
         self.sound_run('3.7.4', f'{pins} --nemesis none', 4, lambda run: run['exercised']['compactions'])
+
+
+class Environment(AsAUser):
+    def test_of_the_variables_of_etcd_only_the_consent_to_an_architecture_is_inherited(self):
+        self.write('etcd', '#!/bin/sh\n[ "$1" != --version ] || exec echo etcd Version: 3.4.30\n'
+                           f'echo "$ETCD_UNSUPPORTED_ARCH/$ETCD_NAME" >>{self.folder}/seen; exit 1\n')
+        self.sh('chmod +x etcd; ETCD_UNSUPPORTED_ARCH=arm64 ETCD_NAME=mine faultline run --target etcd --binary ./etcd --nemesis none', 3)
+        self.assertEqual(set(self.read('seen').split()), {'arm64/'})
