@@ -98,7 +98,8 @@ bool enter_by(const UserNamespacePlan& plan) {
 
 Error user_namespace_error(int error) {
   return Error::environment("network namespaces need root, or a user namespace: " + errno_text(error),
-                            "run as root, or allow unprivileged user namespaces");
+                            "run as root, or allow unprivileged user namespaces; on Ubuntu: "
+                            "sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0");
 }
 
 // AppArmor may let the namespace be created and then deny its use, which cannot be undone. So a child tries first.
