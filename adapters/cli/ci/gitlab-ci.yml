@@ -25,7 +25,7 @@
   image: debian:12
   before_script:
     - apt-get update
-    - apt-get install -y curl ca-certificates iproute2 nftables elfutils
+    - apt-get install -y --no-remove curl ca-certificates iproute2 nftables elfutils
     - unpacked=$(mktemp -d) token= code=0
     - case ${PACKAGE:?set it to the URL of the static archive} in "$CI_API_V4_URL"/*) token=$CI_JOB_TOKEN ;; esac
     - fetch() { curl -fsSL ${token:+--header "JOB-TOKEN:$token"} "$1"; }
@@ -33,7 +33,7 @@
     - echo "$(fetch "$PACKAGE.sha256" | cut -c -64)  $unpacked/faultline.tar.gz" | sha256sum --check
     - tar -xzf "$unpacked/faultline.tar.gz" -C "$unpacked"
     - export PATH="$unpacked/faultline/bin:$PATH" CAMPAIGN="${CAMPAIGN:-faults/nightly.toml}"
-    - sh -ec "${BUILD:-apt-get install -y build-essential && make}"
+    - sh -ec "${BUILD:-apt-get install -y --no-remove build-essential && make}"
 
 .faultline-suite:
   extends: .faultline
