@@ -8,7 +8,7 @@ import unittest
 
 from as_a_user import ROOT, AsAUser
 
-on_x86 = unittest.skipUnless(platform.machine() == 'x86_64', 'needs x86-64')
+on_x86_or_arm64 = unittest.skipUnless(platform.machine() in ('x86_64', 'aarch64'), 'needs x86-64 or arm64')
 WINDOW = """--aim '{"on": {"call": "unlink", "file": "journal", "edge": "after"}}' """
 
 
@@ -83,7 +83,7 @@ class Triggers(WithStore):
         self.assertGreaterEqual(self.read('runs/latest/nodes/n1/daemon.log').split('starting')[1].count('rewriting'), 2)
         self.expect('faultline run --system . ' + self.decisions({'on': {'log': '('}, **kill}), 64, 'not a regular expression')
 
-    @on_x86
+    @on_x86_or_arm64
     def test_a_clock_step_stays_through_healing(self):
         self.edit('system.toml', '[actions]', '''[cluster]
 check = ["sh", "-c", """echo '{"id": 1, "f": "clock"}' | python3 store.py client {client}"""]
@@ -121,7 +121,7 @@ check = ["sh", "-c", """echo '{"id": 1, "f": "clock"}' | python3 store.py client
             self.assertEqual(len({event['process'] for event in history[:healed] if event['process'] >= 0}), processes)
 
 
-@on_x86
+@on_x86_or_arm64
 class Findings(WithStore):
     def test_an_aimed_crash_finds_the_bug_and_its_bundle_has_no_secret(self):
         self.environment['STORE_TOKEN'] = 'hunter"2'

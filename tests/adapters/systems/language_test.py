@@ -7,7 +7,7 @@ import unittest
 from as_a_user import ROOT, AsAUser, free_port, needs_root
 
 HERE = ROOT / 'tests/adapters/systems'
-on_x86 = unittest.skipUnless(platform.machine() == 'x86_64', 'needs x86-64')
+on_x86_or_arm64 = unittest.skipUnless(platform.machine() in ('x86_64', 'aarch64'), 'needs x86-64 or arm64')
 
 
 class WithStandby(AsAUser):
@@ -173,7 +173,7 @@ class Clusters(WithStandby):
                          {None, 'conflict', 'not sent: a read found another value'})
         self.sh('faultline run runs/latest/run.toml --time-limit 120s --online --set mode=blind', 1)
 
-    @on_x86
+    @on_x86_or_arm64
     def test_a_clock_fault_reaches_a_child_that_was_there_before(self):
         jump = {'kind': 'clock', 'nodes': ['n2'], 'parameters': {'clock': 'wall', 'change': 'jump', 'by': '1h'}}
         self.valid('--system . ' + self.schedule((0.2, 1, jump), (2.5, 1, jump)), 4)
@@ -186,7 +186,7 @@ class Doctor(WithStandby):
         return {entry['name']: entry for entry in found}
 
     @needs_root
-    @on_x86
+    @on_x86_or_arm64
     def test_doctor_passes_a_sound_system(self):
         found = self.states('', 0)
         for name in ('reconnects', 'retries', 'txn retries', 'txn timeouts', 'restart', 'cut'):
@@ -202,7 +202,7 @@ class Doctor(WithStandby):
         self.assertIn('as a failure', self.states('--nodes 1 --check-client --set plant=commit-fails', 3)['txn retries']['enables'])
         self.assertIn('took effect twice', self.states('--nodes 1 --check-client --set plant=retries', 3)['txn retries']['enables'])
 
-    @on_x86
+    @on_x86_or_arm64
     def test_doctor_offers_power_losses_for_mapped_files_only_where_images_work(self):
         abilities = json.loads(self.sh('faultline doctor --json', None))['abilities']
         has_images = any(one['name'] == 'images' and one['state'] == 'ok' for one in abilities)

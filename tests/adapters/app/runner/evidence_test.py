@@ -27,7 +27,7 @@ rate = "60/s"
 ANY_RUN = 'faultline run --system s.toml --seed 1'
 RUN = f'{ANY_RUN} --workload register --time-limit 3s'
 KILL, PAUSE = ({'kind': kind, 'nodes': ['n1']} for kind in ('kill', 'pause'))
-on_x86 = unittest.skipUnless(platform.machine() == 'x86_64', 'needs x86-64')
+on_x86_or_arm64 = unittest.skipUnless(platform.machine() in ('x86_64', 'aarch64'), 'needs x86-64 or arm64')
 
 
 def failing_writes(glob):
@@ -101,7 +101,7 @@ class Goals(WithStore):
         self.expect('rm runs/latest/nodes/n1/*; faultline report runs/latest', 0, 'not tested: count of snapshots sent .*could not be read')
         self.assertNotIn('snapshots sent', self.verdict()['exercised'])
 
-    @on_x86
+    @on_x86_or_arm64
     def test_a_kill_that_comes_after_its_call_has_gone_on_is_not_recorded_as_on_it(self):
         at_call = {'on': {'call': 'fsync', 'node': 'n1', 'nth': 10}, 'for': '100ms', 'fault': KILL}
         self.sh(f'{RUN} {self.decisions(at_call)}')
@@ -113,7 +113,7 @@ class Goals(WithStore):
         self.assertNotIn('on', json.loads(self.read('runs/latest/schedule.json'))['decisions'][-1])
 
 
-@on_x86
+@on_x86_or_arm64
 class Excuses(WithStore):
     def classes(self, plant, *faults):
         self.environment['PLANT'] = plant
@@ -143,7 +143,7 @@ class Excuses(WithStore):
             self.assertEqual(self.classes(plant, (1, 0.3, failing_writes('log'))), ['crashed'], plant)
 
 
-@on_x86
+@on_x86_or_arm64
 class Mechanism(WithStore):
     # Both named faults must have their turn, also where a restart takes seconds.
     POWER = RUN.replace('3s', '12s') + ' --nemesis power,kill --set nemesis.power.interval=400ms --set nemesis.kill.interval=400ms'
