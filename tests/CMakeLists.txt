@@ -17,7 +17,7 @@ if(FAULTLINE_TESTS)
       adapters/raft/core adapters/raft/storage adapters/raft/kv adapters/raft/gateway adapters/raft/host adapters/raft/daemon adapters/raft/sim
       adapters/raft/control adapters/raft/disks adapters/redis adapters/maelstrom adapters/wire adapters/wire/formats
       adapters/live/members adapters/systems adapters/app/runner adapters/app/serve adapters/cli adapters/app/suite adapters/app/testing
-      browser campaigns hosts kubernetes triage fuzz launcher readme tidy install scenarios mutants subjects release tiers)
+      browser campaigns hosts kernel kubernetes triage fuzz launcher readme tidy install scenarios mutants subjects release tiers)
     if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|aarch64)$" OR NOT folder MATCHES "live/(clock|disk)")
       add_subdirectory(${folder})
     endif()
