@@ -19,10 +19,9 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* remedy =
-    "needs Linux 5.9 with seccomp user notification on x86-64 or aarch64, and the right to trace children; containers "
-    "may forbid "
-    "it in their seccomp profile";
+constexpr const char* listener_remedy = "use Linux 5.9 or later, and a seccomp profile that allows seccomp(2)";
+// Docker's default profile allows ptrace(2) to every container, but pidfd_getfd(2) only with that capability.
+constexpr const char* tracing_remedy = "in a container, add --cap-add SYS_PTRACE; elsewhere, allow tracing children";
 
 // What the child does: a file that is synced, and written again after that. Its exit status is the step that failed.
 [[noreturn]] void write_a_file(DiskSupervisor::ChildStep step, const char* path) {
@@ -45,14 +44,14 @@ Result<void> try_it(DiskSupervisor& supervisor, const fs::path& file) {
   while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
   }
   if (!WIFEXITED(status) || WEXITSTATUS(status) == 1)
-    return Error::environment("a process cannot be given a seccomp listener", remedy);
-  if (WEXITSTATUS(status) != 0) return Error::environment("a supervised process cannot write a file", remedy);
+    return Error::environment("a process cannot be given a seccomp listener", listener_remedy);
+  if (WEXITSTATUS(status) != 0) return Error::environment("a supervised process cannot write a file", tracing_remedy);
   Rng rng(1);
   const auto lost = supervisor.lose(DiskLoss::lose_unsynced, rng);
   if (!lost) return lost.error();
   std::error_code error;
   if (fs::file_size(file, error) == 4 && !error) return {};
-  return Error::environment("the writes of a supervised process cannot be observed", remedy);
+  return Error::environment("the writes of a supervised process cannot be observed", tracing_remedy);
 }
 
 }  // namespace

@@ -26,19 +26,19 @@ Result<void> make_folder(const fs::path& folder) {
 Result<void> clocks_can_be_bent() {
   static const Result<void> works = clock_faults_work();
   if (works) return {};
-  return Error::bad_input("fault 'clock' is not available here: " + works.error().message, works.error().remedy);
+  return Error::bad_input("this machine cannot skew clocks: " + works.error().message, works.error().remedy);
 }
 
 Result<void> disks_can_be_supervised() {
   static const Result<bool> works = disk_faults_work();
   if (works) return {};
-  return Error::environment("disks cannot be supervised here: " + works.error().message, works.error().remedy);
+  return Error::environment("this machine cannot supervise disks: " + works.error().message, works.error().remedy);
 }
 
 Result<void> images_can_be_made() {
   const Result<void> works = disk_images_work();
   if (works) return {};
-  return Error::bad_input("disk images do not work here: " + works.error().message, works.error().remedy);
+  return Error::bad_input("this machine cannot use disk images: " + works.error().message, works.error().remedy);
 }
 
 class ThisMachine final : public Machines {
