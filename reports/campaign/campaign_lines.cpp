@@ -44,7 +44,8 @@ void add_goal_lines(std::vector<MarkedLine>& lines, const std::vector<Property>&
   std::map<std::pair<std::string, std::string>, std::vector<std::string>> by_reason;
   for (const Property& check : checks) {
     for (const TestGoal& gap : check.gaps) {
-      if (gap.makes_unknown() == are_required) by_reason[{gap.reason, gap.scope}].push_back(gap.name);
+      if (gap.makes_unknown() == are_required && !gap.is_missing_fault)
+        by_reason[{gap.reason, gap.scope}].push_back(gap.name);
     }
   }
   for (const auto& [key, names] : by_reason) {
@@ -170,6 +171,9 @@ std::vector<MarkedLine> limit_lines(const CampaignReport& report, const std::vec
   const bool decide_verdict = !report.hunt || campaign_verdict(report) == "unknown";
   std::vector<MarkedLine> lines;
   add_broken_lines(lines, report);
+  // A full screen drops the last lines, and no longer run makes up for these.
+  for (const TestGoal& gap : missing_faults(checks))
+    lines.push_back({gap.makes_unknown() ? "?" : "–", std::string(not_tested_label) + gap_text(gap)});
   add_goal_lines(lines, checks, /*are_required=*/true);
   add_check_lines(lines, checks, /*are_required=*/true);
   if (decide_verdict) add_unknown_run_lines(lines, report);

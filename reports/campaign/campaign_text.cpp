@@ -205,6 +205,13 @@ std::string render_campaign_junit(const CampaignReport& report) {
     ++skipped;
     cases += test_case("not tested", gap, "      <skipped/>\n");
   }
+  for (const TestGoal& gap : missing_faults(campaign_properties(report))) {
+    ++tests;
+    ++(gap.is_lost_fault() ? errors : skipped);
+    const char* const element = gap.is_lost_fault() ? "error" : "skipped";
+    cases += test_case("not tested", gap.scope.empty() ? gap.name : gap.name + " in " + gap.scope,
+                       fmt::format("      <{} message=\"{}\"/>\n", element, as_xml(gap.reason)));
+  }
   for (const CampaignCanary& c : report.canaries) {
     const bool missed = c.found == 0 && report.shard.empty();
     errors += missed ? 1 : 0;

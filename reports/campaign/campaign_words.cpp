@@ -122,10 +122,17 @@ std::vector<std::string> required_gaps(const CampaignReport& report) {
     if (!property.makes_unknown() || property.id == "runs") continue;
     if (std::ranges::none_of(property.gaps, &TestGoal::makes_unknown)) lines.push_back(outside(property.claim));
     for (const TestGoal& gap : property.gaps) {
-      if (gap.makes_unknown()) lines.push_back(gap_text(gap));
+      if (gap.makes_unknown() && !gap.is_missing_fault) lines.push_back(gap_text(gap));
     }
   }
   return lines;
+}
+
+std::vector<TestGoal> missing_faults(const std::vector<Property>& checks) {
+  std::vector<TestGoal> gaps;
+  for (const Property& check : checks)
+    std::ranges::copy_if(check.gaps, std::back_inserter(gaps), &TestGoal::is_missing_fault);
+  return gaps;
 }
 
 std::vector<std::string> campaign_excuses(const CampaignReport& report) {
@@ -202,6 +209,8 @@ std::string unknown_headline(const CampaignReport& report) {
   const bool are_runs_decided = report.hunt || (counts.not_run == 0 && counts.unknown == 0);
   const auto is_in_doubt = [](const Property& property) { return !property.doubt.empty(); };
   if (are_runs_decided && std::ranges::any_of(report.properties, is_in_doubt)) return "? A check may have failed";
+  if (std::ranges::any_of(missing_faults(campaign_properties(report)), &TestGoal::is_lost_fault))
+    return "? Faults of an earlier night were not tested";
   // Without a valid run no episode can have passed, which says nothing more.
   const auto is_untested = [&](const Property& property) {
     return property.makes_unknown() && property.id != "runs" &&

@@ -20,6 +20,8 @@ std::string cell_text(const CampaignCell& cell);
 std::string_view cell_tone(const CampaignCell& cell);
 // A line for each goal that makes the campaign undecided.
 std::vector<std::string> required_gaps(const CampaignReport& report);
+// The faults that the machine could not inject, which are not among those gaps.
+std::vector<TestGoal> missing_faults(const std::vector<Property>& checks);
 // A line for each cause that was excused, with its count and an example.
 std::vector<std::string> campaign_excuses(const CampaignReport& report);
 // Every run counts this situation. The others are counted only by the faults that aim at them.

@@ -35,10 +35,14 @@ struct TestGoal {
   std::string sentence = {};  // the report's words if this goal decides the verdict; empty: its name and reason
   std::string scope = {};     // the cell of a campaign that it belongs to
   std::string check = {};     // the id of the property that it is a part of; empty: the usual one of its area
+  // The system could take this fault group, but the machine cannot inject it. The reason ends with the remedy.
+  bool is_missing_fault = false;
 
   [[nodiscard]] bool is_met() const { return reason.empty(); }
   [[nodiscard]] bool makes_unknown() const { return !is_met() && need == Need::required; }
   [[nodiscard]] bool is_shown() const { return !is_met() && need != Need::listed; }
+  // A missing fault is required only if an earlier result had it.
+  [[nodiscard]] bool is_lost_fault() const { return is_missing_fault && makes_unknown(); }
 };
 
 std::string_view to_string(TestGoal::Area area);

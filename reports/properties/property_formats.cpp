@@ -33,6 +33,7 @@ std::string property_evidence(const Property& property) {
 
 std::vector<std::string> property_gaps(std::vector<TestGoal> gaps) {
   constexpr std::size_t most_gaps = 12;
+  std::ranges::stable_partition(gaps, &TestGoal::is_missing_fault);
   std::ranges::stable_partition(gaps, &TestGoal::makes_unknown);
   std::vector<std::string> lines;
   for (const TestGoal& gap : std::span(gaps).first(std::min(gaps.size(), most_gaps)))

@@ -30,9 +30,19 @@ std::string_view property_of_goal(const TestGoal& goal, const std::vector<Proper
   return goal.area == TestGoal::Area::fault ? "faults" : "observation";
 }
 
+// A machine lacks several faults for one reason, which is told once.
 void add_gaps(std::vector<Property>& list, const std::vector<TestGoal>& goals) {
   for (const TestGoal& goal : goals) {
-    if (goal.is_shown()) property_in(list, property_of_goal(goal, list)).gaps.push_back(goal);
+    if (!goal.is_shown()) continue;
+    std::vector<TestGoal>& gaps = property_in(list, property_of_goal(goal, list)).gaps;
+    const auto same = std::ranges::find_if(gaps, [&goal](const TestGoal& gap) {
+      return goal.is_missing_fault && gap.reason == goal.reason && gap.scope == goal.scope && gap.need == goal.need;
+    });
+    if (same == gaps.end()) {
+      gaps.push_back(goal);
+    } else {
+      same->name += ", " + goal.name;
+    }
   }
 }
 

@@ -156,6 +156,7 @@ void write_goals(JsonWriter& json, const ReportInput& input) {
     json.key("attempts").number(goal.attempts).key("count").number(goal.count);
     json.key("need").string(to_string(goal.need)).key("check").string(goal.check);
     if (!goal.is_met()) json.key("reason").string(spoken(goal.reason));
+    if (goal.is_missing_fault) json.key("missing").boolean(true);
     json.close();
   }
   json.close();

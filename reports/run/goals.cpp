@@ -101,7 +101,11 @@ void add_goal(std::vector<TestGoal>& sum, const TestGoal& goal) {
   if (same == sum.end()) return sum.push_back(goal);
   // An attempt that failed explains more than a run that made none.
   const bool explains_better = !same->is_met() && same->attempts == 0 && goal.attempts > 0;
-  if (goal.is_met() || explains_better) same->reason = goal.reason;
+  const bool names_cause = !same->is_met() && same->count == 0 && goal.is_missing_fault;
+  if (goal.is_met() || explains_better || names_cause) {
+    same->reason = goal.reason;
+    same->is_missing_fault = goal.is_missing_fault;
+  }
   same->attempts += goal.attempts;
   same->count += goal.count;
   same->need = std::max(same->need, goal.need);
@@ -120,7 +124,8 @@ std::vector<TestGoal> read_goals(std::string_view json) {
                      .attempts = stored_count(entry.get("attempts")),
                      .count = stored_count(entry.get("count")),
                      .reason = stored_text(entry.get("reason")),
-                     .need = static_cast<TestGoal::Need>(need - goal_need_words.begin())});
+                     .need = static_cast<TestGoal::Need>(need - goal_need_words.begin()),
+                     .is_missing_fault = entry.get("missing") == Value(true)});
     const Value& check = entry.get("check");
     goals.back().check = check.is_string() ? stored_text(check) : stored::check_of(goals.back());
   }

@@ -86,8 +86,10 @@ std::vector<MarkedLine> untested_lines(const SuiteReport& report) {
       by_reason[{SuiteState::harmed, "it ran into " + blocker_name(report, variant)}].emplace_back(test.name);
       continue;
     }
-    const std::string reason =
+    std::string reason =
         test.state() == SuiteState::blocked ? blocker_name(report, variant) : spoken(variant.why_untested());
+    // The caveats have the cause and the remedy.
+    if (test.state() == SuiteState::missing_fault) reason = "this machine cannot inject their faults";
     by_reason[{test.state(), reason}].emplace_back(test.name);
   }
   std::vector<MarkedLine> lines;

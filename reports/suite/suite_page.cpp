@@ -191,6 +191,7 @@ Square square_of_state(SuiteState state) {
     case SuiteState::inapplicable: return {"untested", "–", "not applicable"};
     case SuiteState::undecided:
     case SuiteState::not_reached:
+    case SuiteState::missing_fault:
     case SuiteState::not_run: break;
   }
   return {"untested", "?", "not tested"};

@@ -61,6 +61,14 @@ std::string lost_results_text(const SuiteReport& report) {
                      lost == 1 ? "has" : "have", left_out > 0 ? "; raise --budget" : "");
 }
 
+std::string lost_faults_text(const SuiteReport& report) {
+  std::vector<std::string> names;
+  for (const TestGoal& fault : report.missing_faults) {
+    if (fault.is_lost_fault()) names.push_back(outside(fault.name));
+  }
+  return names.empty() ? "" : "this machine cannot inject faults that the baseline had: " + join(names, ", ");
+}
+
 std::string untested_failures_text(const SuiteRetry& retry) {
   const bool is_one = retry.untested.size() == 1;
   return fmt::format("{} failed last time, and {} not tested now; try again, or play the whole suite",
@@ -82,6 +90,7 @@ const SuiteStateWords& words_of(SuiteState state) {
                                       {"passed", "passed", "✓", "good"},
                                       {"blocked", "not tested", "–", "untested"},
                                       {"not-reached", "not tested", "?", "unknown"},
+                                      {"not-run", "not tested", "–", "untested"},
                                       {"not-run", "not tested", "–", "untested"},
                                       {"inapplicable", "does not apply", "–", "untested"}});
   return by_state.at(static_cast<std::size_t>(state));
@@ -206,13 +215,16 @@ std::string SuiteReport::why_undecided() const {
   // The tests that --failed plays are the hardest to reach, so their share says nothing about the whole suite.
   const bool needs_enough = !retry || retry->needs_enough;
   if (needs_enough && applying() == 0) return "no test applies";
+  if (std::string lost = lost_faults_text(*this); !lost.empty()) return lost;
+  const std::size_t playable = applying() - count(missing_fault);
+  if (needs_enough && playable == 0) return "this machine cannot inject the faults that the tests need";
   if (std::string lost = lost_results_text(*this); !lost.empty()) return lost;
   if (count(undecided) > 0) return fmt::format("the runs of {} have no verdict", counted(count(undecided), "test"));
   if (!needs_enough) return {};
   if (are_tests_named && reached < tests.size()) return "a test that --test names was not tested, or does not apply";
-  if (2 * count(blocked) > applying())
+  if (2 * count(blocked) > playable)
     return fmt::format("{} of the {} tests that apply wait for the fix of a finding", count(blocked), applying());
-  if (const std::size_t needed = (3 * (applying() - count(blocked)) + 3) / 4; reached < needed)
+  if (const std::size_t needed = (3 * (playable - count(blocked)) + 3) / 4; reached < needed)
     return fmt::format("only {} of {} tests have a result, and a pass needs {}", reached, applying(), needed);
   std::size_t passes = 0, misses = 0, known_failures = 0;
   for (const SuiteTest& test : tests) {
@@ -282,6 +294,10 @@ std::vector<std::string> SuiteReport::caveats() const {
   std::vector<std::string> sentences;
   if (missing_shards > 0)
     sentences.push_back("This result lacks the tests of " + counted(missing_shards, "shard") + ".");
+  std::map<std::string, std::vector<std::string>> faults_by_reason;
+  for (const TestGoal& fault : missing_faults) faults_by_reason[fault.reason].push_back(fault.name);
+  for (const auto& [reason, names] : faults_by_reason)
+    sentences.push_back(fmt::format("Not tested: {} ({}).", outside(join(names, ", ")), spoken(reason)));
   if (has_run_out_of_time) sentences.push_back(left_out());
   sentences.insert(sentences.end(), warnings.begin(), warnings.end());
   return sentences;
@@ -305,7 +321,7 @@ std::string SuiteReport::counts_text() const {
   };
   add(count(failed), "failed");
   add(count(known), "known to fail");
-  add(count(blocked) + count(undecided) + count(not_reached) + count(not_run), "not tested");
+  add(count(blocked) + count(undecided) + count(not_reached) + count(not_run) + count(missing_fault), "not tested");
   add(count(inapplicable), count(inapplicable) == 1 ? "does not apply" : "do not apply");
   return text;
 }

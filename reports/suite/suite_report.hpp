@@ -22,6 +22,7 @@ enum class SuiteState : std::uint8_t {
   blocked,
   not_reached,
   not_run,
+  missing_fault,  // The machine cannot inject a fault that it needs. It is reported as not run.
   inapplicable
 };
 
@@ -39,6 +40,7 @@ struct SuiteVariant {
   bool is_minor = false;                     // see suite::Test
   DropReason why_dropped = {};
   bool has_shown_blocker = false;  // The problem that blocks it was found in its own test.
+  std::string missing_fault = {};  // the fault group, in that state
 
   // "n1 did not win", "the budget ran out". REQUIRES: it has neither passed nor failed.
   [[nodiscard]] std::string why_untested() const;
@@ -128,6 +130,7 @@ struct SuiteReport {
   std::optional<SuiteRetry> retry = {};                       // if --failed has chosen the tests
   std::map<std::string, std::uint64_t> raft_situations = {};  // see MessageSummary
   std::string program = {};                                   // with its release: "etcd 3.7.4"
+  std::vector<TestGoal> missing_faults = {};                  // that its tests need
 
   // The tests that passed in the baseline, and that the server now refuses.
   [[nodiscard]] std::vector<RefusedTest> refused() const;
@@ -162,7 +165,7 @@ struct SuiteReport {
   [[nodiscard]] std::string scope() const;
   // A sentence on what the budget has left out; empty if it was enough.
   [[nodiscard]] std::string left_out() const;
-  // Sentences on the missing shards and on the budget, and then the warnings.
+  // Sentences on the missing shards, the missing faults and the budget, and then the warnings.
   [[nodiscard]] std::vector<std::string> caveats() const;
   // "Next, play the whole suite: faultline suite --system mykv"; empty unless --failed has passed.
   [[nodiscard]] std::string next_step() const;

@@ -40,9 +40,12 @@ Value problem_value(const SuiteReport& report, const SuiteProblem& problem) {
 Value test_value(const SuiteReport& report, const SuiteTest& test) {
   std::vector<Value> variants;
   variants.reserve(test.variants.size());
-  for (const SuiteVariant& variant : test.variants)
-    variants.push_back(
-        Value::map({{"name", variant.name}, {"state", words_of(variant.state).id}, {"detail", variant.detail}}));
+  for (const SuiteVariant& variant : test.variants) {
+    std::vector<Value::Entry> entries{
+        {"name", variant.name}, {"state", words_of(variant.state).id}, {"detail", variant.detail}};
+    if (!variant.missing_fault.empty()) entries.emplace_back("missing_fault", variant.missing_fault);
+    variants.push_back(Value::map(std::move(entries)));
+  }
   std::vector<Value::Entry> fields{{"name", test.name},       {"topic", test.topic},
                                    {"title", test.title},     {"state", words_of(test.state()).id},
                                    {"seconds", test.seconds}, {"variants", Value::list(std::move(variants))}};
@@ -62,6 +65,14 @@ Value failures_value(const SuiteReport& report) {
                                    {"restart", failure.restart},
                                    {"reliable", failure.is_reliable}}));
   return Value::list(std::move(failures));
+}
+
+Value missing_faults_value(const SuiteReport& report) {
+  std::vector<Value> faults;
+  faults.reserve(report.missing_faults.size());
+  for (const TestGoal& fault : report.missing_faults)
+    faults.push_back(Value::map({{"name", fault.name}, {"reason", fault.reason}, {"lost", fault.is_lost_fault()}}));
+  return Value::list(std::move(faults));
 }
 
 const char* selection_of(const SuiteReport& report) {
@@ -136,6 +147,7 @@ std::string render_suite_json(const SuiteReport& report) {
                              {"missing_shards", static_cast<std::int64_t>(report.missing_shards)},
                              {"warnings", Value::list({report.warnings.begin(), report.warnings.end()})},
                              {"left_out", report.left_out()},
+                             {"missing_faults", missing_faults_value(report)},
                              {"marks", report.marks},
                              {"comparison", report.comparison ? comparison_value(*report.comparison) : Value()},
                              {"directory", report.directory},

@@ -11,6 +11,7 @@
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
 #include "ledger/findings_table.hpp"
+#include "ledger/lost_faults.hpp"
 #include "ledger/run_options.hpp"
 #include "ledger/triage.hpp"
 #include "moved_pages.hpp"
@@ -194,7 +195,9 @@ Result<CampaignReport> write_campaign_pages(const Matrix& matrix, const std::vec
     const auto earlier = campaigns_before(began, pages.history, matrix.name, pages.going_on ? nullptr : &console);
     compare(report, earlier);
     extras.trends = finding_trends(report, earlier);
-    const Baseline baseline = baseline_of(earlier);
+    Baseline baseline = baseline_of(earlier);
+    baseline.faults.insert(pages.lost_faults.begin(), pages.lost_faults.end());
+    require_lost_faults(report.tested, baseline.faults);
     if (!earlier.empty())
       report.comparison = pages.compare_tests ? pages.compare_tests(baseline) : baseline.compare({});
   }

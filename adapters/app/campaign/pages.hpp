@@ -46,6 +46,7 @@ struct CampaignPages {
   std::function<Comparison(const Baseline&)> compare_tests = {};
   std::function<void(PastCampaign&, const Comparison&)> record_tests = {};
   RenewRun renew_run = {};
+  std::set<std::string> lost_faults = {};  // that a hunt's tests show, also against nights that stored no faults
 };
 
 // One line of one part. Runs that several parts have done count once; bad input: they differ in what must be the same.

@@ -93,6 +93,9 @@ Result<void> add_baseline(campaign::Matrix& matrix, std::filesystem::path path) 
   if (result->get("verdict") == Value("broken") || result->get("verdict") == Value("interrupted"))
     return Error::bad_input("--baseline: the suite of " + path.string() + " did not finish", "run it again");
   matrix.baseline = {as_string(result->get("utc")), as_string(result->get("commit")), marks_in_result(*result)};
+  for (const Value& fault : items_in(result->get("missing_faults"))) {
+    if (fault.get("lost") == Value(true)) matrix.baseline.faults.insert(as_string(fault.get("name")));
+  }
   for (const Value& finding : items_in(result->get("findings"))) {
     KnownFinding& table = matrix.known.emplace_back();
     table.scope.target = system;

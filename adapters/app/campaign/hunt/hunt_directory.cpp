@@ -98,6 +98,7 @@ Result<CampaignReport> write_hunt_pages(const Matrix& matrix, const HuntState& s
   auto results = index_results(pages.out / "results.jsonl", matrix);
   if (!results) return results.error();
   pages.marks = marks_of(state.suite, suite_results(state.suite, ""));
+  pages.lost_faults = lost_faults(matrix.baseline, state.suite);
   pages.compare_tests = [&](const Baseline& earlier) { return compare_tests(earlier, state.suite, pages.marks); };
   pages.record_tests = [&](PastCampaign& night, const Comparison& comparison) {
     record_cases(night, state.suite, pages.marks, comparison);

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "history/raft/raft_rules.hpp"
+#include "lost_faults.hpp"
 
 namespace faultline::campaign {
 
@@ -99,6 +100,7 @@ std::string to_json(const PastCampaign& record) {
   object["cells"] = record.cells;
   object["workloads"] = record.workloads;
   if (!record.played.empty()) object["played"] = record.played;
+  if (!record.faults.empty()) object["faults"] = record.faults;
   if (!c.commit.empty()) object["commit"] = c.commit;
   if (!record.marks.empty()) object["marks"] = Json::parse(faultline::to_json(marks_to_value(record.marks)));
   return object.dump(1, ' ', false, Json::error_handler_t::replace) + "\n";
@@ -133,6 +135,7 @@ Result<PastCampaign> past_from(std::string_view json) try {
   record.cells = object.at("cells").get<std::vector<std::string>>();
   record.workloads = object.value("workloads", std::set<std::string>());
   record.played = object.value("played", std::set<std::string>());
+  record.faults = object.value("faults", std::set<std::string>());
   c.findings = record.findings.size();
   c.commit = object.value("commit", "");
   if (const auto marks = parse_json(object.value("marks", Json()).dump()))
@@ -171,6 +174,7 @@ PastCampaign past_of(const CampaignReport& report) {
     record.cells.push_back(cell_name(cell));
     record.workloads.insert(cell.workload);
   }
+  record.faults = faults_had_by(report.tested);
   return record;
 }
 
@@ -180,6 +184,7 @@ Baseline baseline_of(const std::vector<PastCampaign>& earlier) {
     baseline.utc = night.counts.utc;
     baseline.commit = night.counts.commit;
     baseline.add_night(night.marks);
+    baseline.faults.insert(night.faults.begin(), night.faults.end());
     for (const std::string& key : night.played) baseline.case_nights[key] = baseline.nights;
     for (const std::string& workload : night.workloads) baseline.workload_nights[workload] = baseline.nights;
     for (const PastFinding& finding : night.findings) {

@@ -34,6 +34,7 @@ struct PastCampaign {
   TestMarks marks = {};                                       // of a hunt of a Raft
   std::set<std::string> played = {};     // its cases of the suite, by case_key(); empty up to version 0.6
   std::set<std::string> workloads = {};  // that ran; empty up to version 0.6
+  std::set<std::string> faults = {};     // see faults_had_by(); empty up to version 0.7
 };
 
 Result<PastCampaign> past_from(std::string_view json);

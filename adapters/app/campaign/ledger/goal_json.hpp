@@ -13,6 +13,7 @@ inline nlohmann::ordered_json goal_json(const TestGoal& goal) {
                                 {"attempts", goal.attempts},    {"count", goal.count},
                                 {"need", to_string(goal.need)}, {"check", goal.check}};
   if (!goal.is_met()) object["reason"] = goal.reason;
+  if (goal.is_missing_fault) object["missing"] = true;
   return object;
 }
 

@@ -41,6 +41,7 @@ struct Baseline {
   std::map<std::string, std::size_t> case_nights = {};      // by case_key(): the last night that played it
   std::map<std::string, std::size_t> result_nights = {};    // by test: the last night that gave it a result
   std::map<std::string, std::size_t> workload_nights = {};  // by workload: the last night that ran it
+  std::set<std::string> faults = {};                        // that any of them had; see lost_faults.hpp
 
   [[nodiscard]] bool has_passed(const std::string& test, const std::string& variant, const std::string& settings) const;
   [[nodiscard]] bool was_out_of_reach(const std::string& test, const std::string& variant) const;

@@ -124,10 +124,38 @@ std::pair<int, std::size_t> place_in_round(const ChosenVariant& variant) {
   return {2, delay + (place == places.end() ? 0 : place->second)};
 }
 
-std::string lack_with_restart(const ChosenVariant& variant, const SuiteOffer& offer) {
+std::string lack_of_system_for(const suite::Needs& needs, const SuiteOffer& offer) {
+  if (!offer.lack.empty() && !offer.missing_faults.contains("partition")) return offer.lack;
+  for (const auto& [group, lack] : offer.group_lacks) {
+    if (needs.groups.contains(group) && !offer.missing_faults.contains(group)) return lack;
+  }
+  if (offer.size_lacks.contains(needs.nodes)) return offer.size_lacks.at(needs.nodes);
+  if (needs.commit_index && !offer.commit_index_lack.empty()) return offer.commit_index_lack;
+  if (needs.snapshot && !offer.snapshot_lack.empty()) return offer.snapshot_lack;
+  if (needs.compaction && !offer.compaction_lack.empty()) return offer.compaction_lack;
+  if (needs.reads && !offer.reads_lack.empty()) return offer.reads_lack;
+  if (needs.follower_reads && !offer.follower_reads_lack.empty()) return offer.follower_reads_lack;
+  if (needs.resending_clients && !offer.resend_lack.empty()) return offer.resend_lack;
+  if (offer.function_lacks.contains(needs.function)) return offer.function_lacks.at(needs.function);
+  if (needs.large_values && !offer.large_values_lack.empty()) return offer.large_values_lack;
+  if (needs.steady_lease && !offer.steady_lease_lack.empty()) return offer.steady_lease_lack;
+  if (needs.rollback && !offer.rollback_lack.empty()) return offer.rollback_lack;
+  return needs.learner ? offer.learner_lack : "";
+}
+
+// Empty if the story does not apply, since then a better machine would not help. Every story needs partitions.
+std::string missing_fault_for(const suite::Needs& needs, const SuiteOffer& offer) {
+  if (!lack_of_system_for(needs, offer).empty()) return {};
+  for (const std::string& group : offer.missing_faults) {
+    if (group == "partition" || needs.groups.contains(group)) return group;
+  }
+  return {};
+}
+
+suite::Needs needs_with_restart(const ChosenVariant& variant) {
   suite::Needs needs = variant.needs;
   needs.groups.insert(variant.restart.value_or(""));
-  return lack_for(needs, offer);
+  return needs;
 }
 
 // The first variant that applies gets what is meant for a test's first: the other settings, and a final restart.
@@ -135,7 +163,7 @@ std::vector<ChosenVariant> counting_only_applicable(std::vector<ChosenVariant> v
   std::map<std::string, std::size_t> applicable;  // by test
   for (ChosenVariant& variant : variants) {
     variant.position = applicable[variant.test];
-    if (lack_with_restart(variant, offer).empty()) ++applicable[variant.test];
+    if (lack_for(needs_with_restart(variant), offer).empty()) ++applicable[variant.test];
   }
   return variants;
 }
@@ -156,22 +184,8 @@ std::string value_at_turn(const std::vector<std::string>& values, std::size_t tu
 }
 
 std::string lack_for(const suite::Needs& needs, const SuiteOffer& offer) {
-  if (!offer.lack.empty()) return offer.lack;
-  for (const auto& [group, lack] : offer.group_lacks) {
-    if (needs.groups.contains(group)) return lack;
-  }
-  if (offer.size_lacks.contains(needs.nodes)) return offer.size_lacks.at(needs.nodes);
-  if (needs.commit_index && !offer.commit_index_lack.empty()) return offer.commit_index_lack;
-  if (needs.snapshot && !offer.snapshot_lack.empty()) return offer.snapshot_lack;
-  if (needs.compaction && !offer.compaction_lack.empty()) return offer.compaction_lack;
-  if (needs.reads && !offer.reads_lack.empty()) return offer.reads_lack;
-  if (needs.follower_reads && !offer.follower_reads_lack.empty()) return offer.follower_reads_lack;
-  if (needs.resending_clients && !offer.resend_lack.empty()) return offer.resend_lack;
-  if (offer.function_lacks.contains(needs.function)) return offer.function_lacks.at(needs.function);
-  if (needs.large_values && !offer.large_values_lack.empty()) return offer.large_values_lack;
-  if (needs.steady_lease && !offer.steady_lease_lack.empty()) return offer.steady_lease_lack;
-  if (needs.rollback && !offer.rollback_lack.empty()) return offer.rollback_lack;
-  return needs.learner ? offer.learner_lack : "";
+  const std::string group = missing_fault_for(needs, offer);
+  return group.empty() ? lack_of_system_for(needs, offer) : offer.group_lacks.at(group);
 }
 
 Result<std::vector<ChosenVariant>> choose_variants(const std::vector<std::string>& names) {
@@ -196,7 +210,7 @@ SuiteCases enumerate_cases(const std::vector<ChosenVariant>& variants, const Sui
   for (std::size_t turn = 0; turn < choices.size(); ++turn) {
     for (const ChosenVariant& variant : counted) {
       const suite::Needs& needs = variant.needs;
-      const std::string lack = lack_with_restart(variant, offer);
+      const std::string lack = lack_for(needs_with_restart(variant), offer);
       // Most suites are of one version, and nobody misses an upgrade there.
       const bool upgrades = needs.groups.contains("upgrade");
       const bool is_wanted = !upgrades || (offer.has_next_version && (!needs.rollback || offer.rollback_lack.empty()));
@@ -216,7 +230,8 @@ SuiteCases enumerate_cases(const std::vector<ChosenVariant>& variants, const Sui
                     .is_named = variant.is_named,
                     .wanted_passes = variant.restart ? runs_of_named_variant : 1,
                     .runs_alone = variant.is_named || upgrades,
-                    .lack = lack});
+                    .lack = lack,
+                    .missing_fault = missing_fault_for(needs_with_restart(variant), offer)});
     }
   }
   SuiteCases cases;

@@ -15,6 +15,7 @@ struct SuiteOffer {
   std::string lack = {};                                // for every test
   std::map<std::string, std::string> group_lacks = {};  // by fault group
   std::map<std::size_t, std::string> size_lacks = {};   // by the number of nodes
+  std::set<std::string> missing_faults = {};            // the groups whose lack is the machine's, not the system's
   std::string commit_index_lack = {}, snapshot_lack = {}, compaction_lack = {}, learner_lack = {};
   std::string reads_lack = {}, follower_reads_lack = {}, large_values_lack = {}, rollback_lack = {};
   std::string steady_lease_lack = {}, resend_lack = {};
@@ -30,7 +31,7 @@ struct SuiteOffer {
   std::vector<std::string> read_paths = {};  // the linearizable ones of a built-in target, if it has several
 };
 
-// What the system lacks for a story; empty if nothing.
+// What the system lacks for a story, or else the machine; empty if nothing.
 std::string lack_for(const suite::Needs& needs, const SuiteOffer& offer);
 // One of a parameter's values. Turn 0 gives the most telling, and turn 1 the default of a number.
 std::string value_at_turn(const std::vector<std::string>& values, std::size_t turn);

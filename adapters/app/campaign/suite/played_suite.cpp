@@ -154,8 +154,10 @@ std::string to_json(const PlayedSuite& played) {
   std::ranges::transform(played.findings, std::back_inserter(findings), suite_finding_value);
   Value baseline;
   if (const auto& earlier = played.baseline)
-    baseline =
-        Value::map({{"utc", earlier->utc}, {"commit", earlier->commit}, {"marks", marks_to_value(earlier->marks)}});
+    baseline = Value::map({{"utc", earlier->utc},
+                           {"commit", earlier->commit},
+                           {"marks", marks_to_value(earlier->marks)},
+                           {"faults", list_of_strings(earlier->faults)}});
   const Value stored = Value::map({{"schema", 1},
                                    {"system", played.system},
                                    {"program", played.program},
@@ -206,8 +208,10 @@ Result<PlayedSuite> played_suite_from(std::string_view json) {
                      .harness_error = as_string(stored.get("harness_error"))};
   played.program = as_string(stored.get("program"));
   if (const Value& earlier = stored.get("baseline"); earlier.is_map())
-    played.baseline = {as_string(earlier.get("utc")), as_string(earlier.get("commit")),
-                       marks_from_value(earlier.get("marks"))};
+    played.baseline = {.utc = as_string(earlier.get("utc")),
+                       .commit = as_string(earlier.get("commit")),
+                       .marks = marks_from_value(earlier.get("marks")),
+                       .faults = strings_in<std::set<std::string>>(earlier.get("faults"))};
   for (const Value& finding : items_in(stored.get("findings")))
     played.findings.push_back(suite_finding_from(finding, played.system));
   if (stored.get("messages").is_map()) played.messages = stored_summary(stored.get("messages"));

@@ -14,7 +14,8 @@ SuiteCases::iterator find_case(SuiteCases& cases, const SuiteCase& wanted) {
 
 // What is not stored comes from the plan.
 SuiteCase resumed_case(const SuiteCase& planned, SuiteCase stored) {
-  if (!planned.lack.empty()) stored.lack = planned.lack;
+  if (!planned.lack.empty() || !stored.missing_fault.empty()) stored.lack = planned.lack;
+  stored.missing_fault = planned.missing_fault;
   stored.needs = planned.needs;
   stored.compaction = planned.compaction;
   stored.watches_files = planned.watches_files;

@@ -72,7 +72,9 @@ struct SuiteCase {
   bool is_named = false;  // by --test, so one failure alone is enough
   std::size_t wanted_passes = 1;
   bool runs_alone = false;  // It has a cluster to itself, and is played several times there.
-  std::string lack = {};    // why it does not apply; empty if it does
+  std::string lack = {};    // why it cannot be played; empty if it can
+  // The group that the machine cannot inject, if that is all that it lacks. Any other lack means that it does not apply.
+  std::string missing_fault = {};
   // These three are set by --failed; see compare/failed_cases.hpp.
   bool has_failed_before = false;
   bool is_optional = false;  // It is played only while its test has no result.

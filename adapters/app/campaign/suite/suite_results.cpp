@@ -45,6 +45,11 @@ reports::SuiteVariant result_of_case(const SuiteCase& one, const Problems& probl
               "it had no finding, but the messages seem to break the rule " + rule.sighting->violation->rule};
   }
   if (one.passes > 0) return {one.variant, SuiteState::passed};
+  if (!one.missing_fault.empty())
+    return {.name = one.variant,
+            .state = SuiteState::missing_fault,
+            .detail = one.lack,
+            .missing_fault = one.missing_fault};
   if (!one.lack.empty()) return {one.variant, SuiteState::inapplicable, one.lack};
   if (one.misses > 0) return {one.variant, SuiteState::not_reached, one.missed_step};
   return {
@@ -186,6 +191,20 @@ std::vector<reports::SuiteFailure> failures_in(const SuiteCases& cases, const Pr
   return failures;
 }
 
+std::vector<TestGoal> missing_faults_of(const std::vector<reports::SuiteTest>& tests) {
+  std::vector<TestGoal> faults;
+  for (const reports::SuiteTest& test : tests) {
+    for (const reports::SuiteVariant& variant : test.variants) {
+      if (variant.state != SuiteState::missing_fault) continue;
+      add_goal(faults, {.area = TestGoal::Area::fault,
+                        .name = variant.missing_fault,
+                        .reason = variant.detail,
+                        .is_missing_fault = true});
+    }
+  }
+  return faults;
+}
+
 }  // namespace
 
 std::string setting_words(const std::string& key, const std::string& value) {
@@ -220,6 +239,7 @@ reports::SuiteReport suite_results(const SuiteCases& cases, const std::string& c
   for (const FoundProblem& problem : problems.all()) report.problems.push_back(reported_problem(problem, command));
   std::ranges::stable_sort(report.problems, {}, &reports::SuiteProblem::is_known);
   report.failures = failures_in(cases, problems);
+  report.missing_faults = missing_faults_of(report.tests);
   return report;
 }
 

@@ -57,7 +57,10 @@ LastResults variants_in(const Value& result) {
   for (const Value& test : items_in(result.get("tests"))) {
     const std::string test_name = as_string(test.get("name"));
     for (const Value& variant : items_in(test.get("variants"))) {
-      const std::string name = as_string(variant.get("name")), state = as_string(variant.get("state"));
+      // As with a test that did not apply, only a change by the user can give it a result.
+      const bool lacked_fault = !variant.get("missing_fault").is_null();
+      const std::string name = as_string(variant.get("name"));
+      const std::string state = lacked_fault ? "inapplicable" : as_string(variant.get("state"));
       variants[std::string(test_name).append(":").append(name)] = {
           .state = state,
           .has_gap = state == "passed" && !as_string(variant.get("detail")).empty(),

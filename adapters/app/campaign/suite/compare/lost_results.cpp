@@ -74,6 +74,17 @@ bool has_lost_its_pass(const SuiteCase& one, const Baseline& baseline) {
          baseline.marks.at(one.test).kind == TestMark::Kind::passed;
 }
 
+std::set<std::string> lost_faults(const Baseline& baseline, const SuiteCases& cases) {
+  std::set<std::string> lost;
+  for (const SuiteCase& one : cases) {
+    if (one.missing_fault.empty()) continue;
+    const TestMark mark = baseline.marks.contains(one.test) ? baseline.marks.at(one.test) : TestMark();
+    const bool was_played = mark.passed.contains(one.variant) || mark.failing.contains(one.variant);
+    if (was_played || baseline.faults.contains(one.missing_fault)) lost.insert(one.missing_fault);
+  }
+  return lost;
+}
+
 Comparison compare_tests(const Baseline& baseline, const SuiteCases& cases, const TestMarks& marks) {
   Comparison comparison = baseline.compare(marks);
   comparison.refused = refused_among(lost_cases(baseline, cases, marks), marks);
@@ -91,6 +102,10 @@ void compare_with(const Baseline& baseline, const SuiteCases& cases, const TestM
                   reports::SuiteReport& report) {
   report.comparison = compare_tests(baseline, cases, marks);
   note_lost_variants(lost_cases(baseline, cases, marks), marks, report);
+  const std::set<std::string> lost = lost_faults(baseline, cases);
+  for (TestGoal& fault : report.missing_faults) {
+    if (lost.contains(fault.name)) fault.need = TestGoal::Need::required;
+  }
 }
 
 }  // namespace faultline::campaign

@@ -69,7 +69,7 @@ TestMarks marks_of(const SuiteCases& cases, const reports::SuiteReport& report) 
     mark.kind = kind_of_mark(test, cases);
     for (const reports::SuiteVariant& variant : test.variants) {
       const bool is_out_of_reach =
-          variant.state == reports::SuiteState::blocked || variant.state == reports::SuiteState::inapplicable;
+          variant.state == reports::SuiteState::blocked || variant.state >= reports::SuiteState::missing_fault;
       if (is_out_of_reach && mark.kind <= TestMark::Kind::passed) mark.out_of_reach.insert(variant.name);
     }
   }
