@@ -10,6 +10,7 @@
 #include "deployment/faults/fault_rounds.hpp"
 #include "episodes/message_reading.hpp"
 #include "history/base/phrases.hpp"
+#include "missing_faults.hpp"
 #include "sampling.hpp"
 #include "targets.hpp"
 
@@ -64,7 +65,7 @@ Result<void> refuse_package(const RunConfig& config, live::Target& target, const
     return {};  // A walk leaves those steps out.
   if (system.nodes == 1 && is_between_nodes({.kind = std::string(package.value()->kind)})) return one_node(what);
   const Answer answer = ask(target, *package.value(), config.faults);
-  // What the machine lacks is said when it was tried.
+  // What the machine lacks is left to refuse_missing_faults().
   if (!answer.is_no() || answer.reason->kind != ErrorKind::bad_input) return {};
   return Error::bad_input(fmt::format("{}: {}", what, answer.reason->message), answer.reason->remedy);
 }
@@ -124,6 +125,7 @@ Result<void> refuse_impossible(const RunConfig& config) {
     if (auto seen = refuse_unseen(*target.value(), live::EventBoard(*schedule)); !seen) return seen;
   }
   if (config.system.remote) return {};  // other machines say it themselves
+  if (auto possible = refuse_missing_faults(config); !possible) return possible;
   if (auto known = refuse_actions(*target.value(), schedule.value_or(Schedule()).episodes); !known) return known;
   if (schedule && config.faults.prepared.empty() && schedule->episodes.empty())
     return refuse_decisions(config.system, *target.value(), *schedule);

@@ -2,6 +2,7 @@
 // files and the environment; nothing below looks any of those up again. Plain data.
 #pragma once
 
+#include <faultline/goals.hpp>
 #include <faultline/live/cluster_target.hpp>
 #include <faultline/live/containers.hpp>
 #include <faultline/live/remote.hpp>
@@ -74,6 +75,7 @@ struct FaultConfig {
   std::string unseen_writes = {};
   std::optional<Duration> clock_skew = {};  // the size of random clock faults, which are then jumps
   bool skews_cut_off_leader = false;        // see ClockSkewOptions
+  std::vector<TestGoal> missing = {};       // the groups that the machine cannot inject, and the run does without
 
   [[nodiscard]] const std::vector<std::string>& set_up_for() const { return prepared.empty() ? packages : prepared; }
   [[nodiscard]] bool has_episodes() const { return schedule && !schedule->episodes.empty(); }

@@ -11,6 +11,7 @@
 #include "adapters/live/secrets/masking.hpp"
 #include "history/base/phrases.hpp"
 #include "live_run.hpp"
+#include "missing_faults.hpp"
 #include "record/fault_goals.hpp"
 #include "record/landmarks.hpp"
 #include "record/run_info.hpp"
@@ -68,15 +69,24 @@ Result<RunDirectory> create_run_directory(const RunConfig& config, Progress& con
   return created;
 }
 
-// The directory of the run's name goes too, unless it holds other runs.
+// The directory of the run's name goes too, unless it holds other runs, and so does a link that would dangle.
 void discard(const RunDirectory& directory) {
   std::error_code ignored;
   if (live::remove_tree(directory.path())) std::filesystem::remove(directory.path().parent_path(), ignored);
+  const std::filesystem::path latest = directory.path().parent_path().parent_path() / "latest";
+  if (!std::filesystem::exists(latest, ignored)) std::filesystem::remove(latest, ignored);
 }
 
-Result<FinishedRun> execute_here(const RunConfig& config, const RunPlan& plan, const RunDirectory& directory,
+Result<FinishedRun> execute_here(RunConfig config, const RunPlan& plan, const RunDirectory& directory,
                                  Progress& console, const OnUnseenWrites& on_unseen_writes) {
   ReportInput input{.source = directory.file("history.jsonl").string(), .utc = utc_text()};
+  Result<void> suits_hosts;
+  if (auto& remote = config.system.remote) {
+    remote->on_reached = [&](const live::Machines& hosts) {
+      suits_hosts = settle_faults_with_hosts(config, hosts);
+      return suits_hosts;
+    };
+  }
   const auto made = make_target(config, directory.path());
   if (!made) return made.error();
   live::Target& target = *made.value();
@@ -100,9 +110,9 @@ Result<FinishedRun> execute_here(const RunConfig& config, const RunPlan& plan, c
   if (auto down = target.tear_down(); !down && !target.damage()) console.error(down.error().to_string());
   set_leftovers_notice("");
   live::mask_logs(directory.path());
-  if (is_given_up) {
+  if (is_given_up || !suits_hosts) {
     discard(directory);
-    return ran.error();
+    return suits_hosts ? ran.error() : suits_hosts.error();
   }
 
   auto history = std::make_unique<const History>(ran ? std::move(ran.value().history) : History());
@@ -111,6 +121,7 @@ Result<FinishedRun> execute_here(const RunConfig& config, const RunPlan& plan, c
   input.goals = std::move(goals);
   input.properties = std::move(properties);
   std::ranges::move(dropped_disk_faults(config.faults), std::back_inserter(input.goals));
+  for (const TestGoal& missing : config.faults.missing) add_goal(input.goals, missing);
   if (config.writes_landmarks) {
     const Value landmarks =
         landmarks_of(config, *history, *input.run, {.file_calls = file_calls, .sees_leaders = sees_leaders});

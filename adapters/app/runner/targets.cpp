@@ -64,8 +64,8 @@ bool may_fail_reads(const FaultConfig& faults) {
 live::DiskOptions disks_of(const FaultConfig& faults, std::uint64_t seed) {
   if (faults.uses_disk_images) return {.images = true, .seed = seed};
   const auto calls = triggers_of<CallTrigger>(faults);
-  return {.supervised = faults.has("disk") || faults.has("corruption") || faults.has("power") || faults.has("crash") ||
-                        faults.has("slow-sync") || !calls.empty(),
+  return {.supervised = std::ranges::any_of(faults.packages, needs_supervised_disks) ||
+                        std::ranges::any_of(faults.prepared, needs_supervised_disks) || !calls.empty(),
           .reads = may_fail_reads(faults) || std::ranges::count(calls, "read", &CallTrigger::call) > 0,
           .seed = seed};
 }
@@ -140,6 +140,10 @@ Result<std::unique_ptr<live::Target>> reach_running(const RunConfig& config, con
 }
 
 }  // namespace
+
+bool needs_supervised_disks(std::string_view group) {
+  return group == "disk" || group == "corruption" || group == "power" || group == "crash" || group == "slow-sync";
+}
 
 bool wants_user_namespace(live::NetworkKind network, const systems::Description* description) {
   if (network != live::NetworkKind::automatic) return network == live::NetworkKind::namespaces;

@@ -20,4 +20,7 @@ Result<std::unique_ptr<live::Target>> make_target(const RunConfig& config, const
 // An interrupt ends the wait for nodes that start, by tearing down what there is. A running cluster is not waited for.
 Result<void> set_up_unless_interrupted(live::Target& target, const SystemConfig& system);
 
+// Whether the faults of this group do, in a run without disk images.
+bool needs_supervised_disks(std::string_view group);
+
 }  // namespace faultline::runner

@@ -9,7 +9,9 @@
 #include "adapters/app/campaign/hunt/hunt_engine.hpp"
 #include "adapters/app/options/units.hpp"
 #include "adapters/app/runner/episodes/playing.hpp"
+#include "adapters/app/runner/missing_faults.hpp"
 #include "adapters/app/runner/sampling.hpp"
+#include "adapters/app/runner/schedule_file.hpp"
 #include "adapters/live/deterministic/kernel.hpp"
 #include "adapters/platform/toml_text.hpp"
 #include "check/judge.hpp"
@@ -75,7 +77,7 @@ std::vector<std::string> delicate_actions_of(const runner::RunConfig& config) {
 }
 
 // Everything that can be wrong with the options or the machine is reported before anything is made. Sets Matrix::tested.
-Result<campaign::HuntOffer> offer_of(campaign::Matrix& matrix, Console& console) {
+Result<campaign::HuntOffer> offer_of(campaign::Matrix& matrix, const SavedFindings& regressions, Console& console) {
   const campaign::Subject& target = matrix.targets[matrix.hunt->target];
   if (target.simulated) return Error::bad_input("a hunt requires a live target", "use `faultline sim --preset hunt`");
   campaign::RunSpec run = run_without_faults(matrix);
@@ -95,6 +97,15 @@ Result<campaign::HuntOffer> offer_of(campaign::Matrix& matrix, Console& console)
     run.options = campaign::HuntPlanner::sampled_options(matrix, workload);
     if (auto fine = possible(matrix, run, console); !fine) return fine.error();
   }
+  std::vector<runner::RunConfig> with_given_faults{with_named_faults(matrix, config.value())};
+  for (const auto& [name, reproducer] : regressions) {
+    runner::RunConfig& test = with_given_faults.emplace_back(config.value());
+    test.faults.packages = runner::packages_of(reproducer.schedule());
+    test.faults.uses_disk_images = reproducer.run.uses_disk_images;
+    if (auto fine = runner::refuse_missing_faults(test); !fine)
+      return Error::bad_input(fmt::format("the regression test {}: {}", escape_controls(name), fine.error().message),
+                              fine.error().remedy);
+  }
   const SuiteSubject subject = suite_subject(target.options, settings.value(), config.value(), offer.workloads);
   if (subject.offer.lack.empty()) offer.suite = enumerate_cases(campaign::choose_variants({}).value(), subject.offer);
   offer.suite_options = subject.options;
@@ -102,7 +113,7 @@ Result<campaign::HuntOffer> offer_of(campaign::Matrix& matrix, Console& console)
   if (system.remote || (system.containers && system.containers->compose.empty())) offer.most_at_once = 1;
   if (auto agreed = agree_to_inventory(config.value(), settings.value().flag("yes"), console); !agreed)
     return agreed.error();
-  if (auto tried = try_logins({config.value()}); !tried) return tried.error();
+  if (auto tried = try_logins(with_given_faults); !tried) return tried.error();
   if (auto built = config.value().is_deterministic ? deterministic::build_kernel_once(console) : Result<void>(); !built)
     return built.error();
   return offer;
@@ -138,11 +149,10 @@ int hunt(campaign::Matrix matrix, const std::string& toml, const Settings& setti
   warn_of_expired_failures(matrix, console);
   warn_of_misleading_names(matrix, console);
   const auto shard = shard_in(settings);
-  auto offer = shard ? offer_of(matrix, console) : shard.error();
+  const auto regressions = shard ? read_regressions(matrix) : shard.error();
+  auto offer = regressions ? offer_of(matrix, regressions.value(), console) : regressions.error();
   if (!offer) return fail(offer.error(), console);
   if (settings.given("episodes")) offer.value().most_episodes = settings.number("episodes");
-  const auto regressions = read_regressions(matrix);
-  if (!regressions) return fail(regressions.error(), console);
   const std::string plan = fmt::format("{} of {}", to_text(matrix.budget.total), join(offer.value().workloads, ", "));
   if (settings.asks_for("dry-run")) {
     console.result(console.json()

@@ -16,6 +16,7 @@
 #include "adapters/app/options/catalogue.hpp"
 #include "adapters/app/options/password.hpp"
 #include "adapters/app/runner/deployment/faults/host_survey.hpp"
+#include "adapters/app/runner/missing_faults.hpp"
 #include "adapters/app/runner/run_plan.hpp"
 #include "adapters/app/runner/schedule_file.hpp"
 #include "adapters/platform/read_file.hpp"
@@ -45,7 +46,7 @@ Result<void> try_logins(const std::vector<runner::RunConfig>& configs) {
       if (auto login = live::remote::try_login(inventory.nodes[i]); !login) return login;
     }
   }
-  return {};
+  return runner::refuse_faults_missing_on_hosts(configs);
 }
 
 Result<Settings> settings_of(const Matrix& matrix, const RunSpec& run) {

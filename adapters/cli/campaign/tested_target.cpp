@@ -81,6 +81,12 @@ campaign::RunSpec run_without_faults(const campaign::Matrix& matrix) {
   return run;
 }
 
+runner::RunConfig with_named_faults(const campaign::Matrix& matrix, runner::RunConfig config) {
+  const campaign::Options& given = matrix.targets[matrix.hunt->target].options;
+  if (given.contains("nemesis")) config.faults.packages = split(given.at("nemesis"), ',');
+  return config;
+}
+
 std::vector<std::string> hunted_workloads(const campaign::Matrix& matrix, const runner::RunConfig& config) {
   if (!matrix.hunt->workloads.empty()) return matrix.hunt->workloads;
   // A level of consistency belongs to one model.

@@ -17,6 +17,8 @@ campaign::Hunt chosen_runs(const Settings& settings);
 
 // The run whose configuration tells what the system offers. REQUIRES: matrix.hunt.
 campaign::RunSpec run_without_faults(const campaign::Matrix& matrix);
+// The configuration of such a run, with the faults that the user has named.
+runner::RunConfig with_named_faults(const campaign::Matrix& matrix, runner::RunConfig config);
 // The main one comes first. `config` is that of such a run.
 std::vector<std::string> hunted_workloads(const campaign::Matrix& matrix, const runner::RunConfig& config);
 

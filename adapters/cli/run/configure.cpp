@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "adapters/app/options/units.hpp"
+#include "adapters/app/runner/missing_faults.hpp"
 #include "adapters/app/runner/refusals.hpp"
 #include "adapters/app/runner/schedule_file.hpp"
 #include "check/judge.hpp"
@@ -267,8 +268,9 @@ Result<runner::RunConfig> configure_system(Settings& settings, const Schedule* s
   if (auto settled = settle_target(settings, described); !settled) return settled.error();
   if (auto fitting = check_server_options(settings); !fitting) return fitting.error();
   if (settings.text("workload") == "long-fork" && !settings.given("keys")) settings.set("keys", "20");
-  if (described && has_default_faults && !settings.given("endpoints") && settings.number("nodes") > 1 &&
-      !can_cut_links(settings, described->system))
+  const bool lacks_partitions = described && has_default_faults && !settings.given("endpoints") &&
+                                settings.number("nodes") > 1 && !can_cut_links(settings, described->system);
+  if (lacks_partitions)
     console.note("no partitions: this system's nodes bypass the fault proxy, and network namespaces need root");
   const auto packages = schedule == nullptr ? requested_faults(settings, console) : runner::packages_of(*schedule);
   settings.set("nemesis", packages.empty() ? "none" : join(packages, ","));
@@ -279,6 +281,8 @@ Result<runner::RunConfig> configure_system(Settings& settings, const Schedule* s
 
   runner::RunConfig config = plain_config(settings, described ? described->system.name : name_of_target(settings));
   runner::SystemConfig& system = config.system;
+  if (lacks_partitions && system.network != live::NetworkKind::proxy)
+    config.faults.missing.push_back(runner::missing_fault("partition", lack_of_namespaces()));
   system.access = endpoints_options(settings, reached_as(*system.row).facts);
   system.access.follows_members = settings.flag("cluster");
   system.access.is_repair = settings.flag("repair");
@@ -336,9 +340,10 @@ Result<runner::RunConfig> configure_run(Settings settings, const Schedule* sched
   if (!actions_of_file.empty()) settings.set("actions", actions_of_file);
   runner::RunConfig& config = made.value();
   config.deployment = std::move(deployment).value();
-  const auto groups = has_preset && !names_faults ? possible_groups(settings, config) : config.faults.packages;
+  const auto groups =
+      has_preset && !names_faults ? groups_of_preset(settings, config) : PresetGroups{config.faults.packages};
   const bool are_groups_sampled = config.mvcc && !names_faults && schedule == nullptr && !has_preset;
-  if (auto settled = settle_fault_keys(settings, groups, schedule != nullptr, are_groups_sampled); !settled)
+  if (auto settled = settle_fault_keys(settings, groups.possible, schedule != nullptr, are_groups_sampled); !settled)
     return settled.error();
   if (auto settled = settle_clock_skew(settings, config, schedule != nullptr, names_faults); !settled)
     return settled.error();

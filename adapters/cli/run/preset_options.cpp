@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "adapters/app/options/units.hpp"
+#include "adapters/app/runner/missing_faults.hpp"
 #include "adapters/app/runner/refusals.hpp"
 #include "adapters/app/runner/sampling.hpp"
 #include "adapters/app/runner/schedule_file.hpp"
@@ -121,17 +122,35 @@ bool is_promised(const runner::RunConfig& config, const std::string& group) {
   return !system.description || std::ranges::count(system.description->untolerated, group) == 0;
 }
 
-bool is_possible(const Settings& settings, const runner::RunConfig& config, const std::string& group) {
+// As far as that does not depend on the machine.
+bool suits_system(const Settings& settings, const runner::RunConfig& config, const std::string& group) {
   const runner::SystemConfig& system = config.system;
   // What else other machines can do is known only once they are reached.
   if (system.remote && !is_among(group, {"partition", "kill", "pause", "rolling", actions_package})) return false;
   if (system.nodes < 3 && is_among(group, {"membership", "wipe"})) return false;
-  if (!system.description)
-    return (group != "upgrade" || !system.upgrades.empty()) && runner::takes_every_fault_of(config, group);
+  if (system.nodes == 1 && is_on_links(group) && !system.remote) return false;
+  if (!system.description) return group != "upgrade" || !system.upgrades.empty();
   // An action of a description is sampled once, under the group `actions`.
   return !is_built_in_action(group) && !lines_for(*system.description, group) &&
-         (!is_on_links(group) || can_cut_links(settings, *system.description)) &&
-         runner::takes_every_fault_of(config, group);
+         (!is_on_links(group) || settings.text("network") != "proxy" || can_cut_links(settings, *system.description));
+}
+
+Result<void> suits_machine(const Settings& settings, const runner::RunConfig& config, const std::string& group) {
+  const auto& described = config.system.description;
+  if (described && is_on_links(group) && !can_cut_links(settings, *described)) return lack_of_namespaces();
+  return runner::machine_can_inject(config, group);
+}
+
+// A preset such as `clock` names its faults, as --nemesis does. The others sample what there is.
+Result<void> note_missing_faults(const Settings& settings, runner::RunConfig& config, const PresetGroups& groups) {
+  for (const TestGoal& fault : groups.missing) {
+    if (std::ranges::count(settings.list("without"), fault.name) > 0) continue;
+    if (!find_preset(settings.text("preset")).value()->swarm)
+      return Error::bad_input(
+          fmt::format("--preset {} has the fault {}: {}", settings.text("preset"), fault.name, fault.reason));
+    config.faults.missing.push_back(fault);
+  }
+  return {};
 }
 
 // An aim adds decisions, so it goes with patterns, or with the outlines of episodes whose parts are pinned.
@@ -209,21 +228,28 @@ Result<void> sample_settings(Settings& settings) {
   return {};
 }
 
-std::vector<std::string> possible_groups(const Settings& settings, const runner::RunConfig& config) {
-  std::vector<std::string> groups;
+PresetGroups groups_of_preset(const Settings& settings, const runner::RunConfig& config) {
+  PresetGroups groups;
   for (const std::string_view name : find_preset(settings.text("preset")).value()->packages) {
     const std::string group(name);
-    if (group != sequences_package && is_promised(config, group) && is_possible(settings, config, group))
-      groups.push_back(group);
+    if (group == sequences_package || !is_promised(config, group) || !suits_system(settings, config, group)) continue;
+    const bool is_taken = runner::takes_every_fault_of(config, group);
+    const auto machine = suits_machine(settings, config, group);
+    if (!machine && !config.is_deterministic) {
+      groups.missing.push_back(runner::missing_fault(group, machine.error()));
+    } else if (is_taken || !machine) {  // A guest has its own kernel, which can inject what this one cannot.
+      groups.possible.push_back(group);
+    }
   }
   return groups;
 }
 
-Result<void> sample_faults(Settings& settings, runner::RunConfig& config, const std::vector<std::string>& groups,
+Result<void> sample_faults(Settings& settings, runner::RunConfig& config, const PresetGroups& groups,
                            Console& console) {
+  if (auto noted = note_missing_faults(settings, config, groups); !noted) return noted;
   const auto recipe = parse_recipe(join(settings.list("episode"), ","));
   if (!recipe) return Error::bad_input("--episode: " + recipe.error().message, recipe.error().remedy);
-  runner::PresetOptions preset{.groups = groups,
+  runner::PresetOptions preset{.groups = groups.possible,
                                .recovery_time = settings.optional_duration("recovery-time"),
                                .aim = {},
                                .election_time = settings.optional_duration("election-time"),

@@ -17,11 +17,14 @@ bool can_check_online(const Settings& run);
 // Samples the description's parameters, the number of nodes and the load, as far as the user has not given them.
 Result<void> sample_settings(Settings& settings);
 
-// Those of the preset that this system can take on this machine, and that it promises to survive.
-std::vector<std::string> possible_groups(const Settings& settings, const runner::RunConfig& config);
+// The groups of a preset that the system can take and promises to survive, by whether this machine can inject them.
+struct PresetGroups {
+  std::vector<std::string> possible;
+  std::vector<TestGoal> missing = {};
+};
+PresetGroups groups_of_preset(const Settings& settings, const runner::RunConfig& config);
 
 // Gives `config` its schedule, and `settings` the options that repeat it without the preset.
-Result<void> sample_faults(Settings& settings, runner::RunConfig& config, const std::vector<std::string>& groups,
-                           Console& console);
+Result<void> sample_faults(Settings& settings, runner::RunConfig& config, const PresetGroups& groups, Console& console);
 
 }  // namespace faultline::cli

@@ -8,6 +8,7 @@
 #include <faultline/formats.hpp>
 
 #include "adapters/app/options/units.hpp"
+#include "adapters/app/runner/missing_faults.hpp"
 #include "adapters/app/runner/runner.hpp"
 #include "adapters/app/runner/schedule_file.hpp"
 #include "check/judge.hpp"
@@ -68,6 +69,16 @@ Result<PreparedRun> prepare(const Settings& settings, const Schedule* schedule, 
   return PreparedRun{std::move(config).value(), std::move(plan).value()};
 }
 
+// A machine with disk images would have kept the power losses that the second start has dropped.
+void note_missing_images(runner::RunConfig first, runner::FaultConfig& second) {
+  if (!first.faults.has("power") || second.has("power")) return;
+  first.faults.uses_disk_images = true;
+  const auto images = runner::machine_can_inject(first, "power");
+  if (images) return;
+  second.missing.push_back(runner::missing_fault("power", images.error()));
+  second.missing.back().reason.insert(0, second.unseen_writes + ", and ");
+}
+
 // How a system writes shows only once it runs. If its power losses cannot work as configured, the run starts anew.
 Result<runner::FinishedRun> execute(const PreparedRun& first, const Settings& settings, const Schedule* schedule,
                                     Console& console) {
@@ -78,6 +89,7 @@ Result<runner::FinishedRun> execute(const PreparedRun& first, const Settings& se
       if (!prepared) continue;
       second = std::move(prepared).value();
       second->config.faults.unseen_writes = reason;
+      note_missing_images(first.config, second->config.faults);
       const bool has_images = second->config.faults.uses_disk_images;
       console.note(fmt::format("{}; starting again {}", harmless_line(reason),
                                has_images ? "on disk images" : "without the faults that need it"));

@@ -83,7 +83,7 @@ std::string lack_of_group(std::string group, const campaign::Options& given, con
   if (given.contains("nemesis") || std::ranges::count(possible, group) > 0) return {};
   if (config.system.maelstrom)
     return "it needs nodes that keep their state on disk; then name " + group + " in --nemesis";
-  return fmt::format("the fault {} is not available here; `faultline doctor` shows why", group);
+  return fmt::format("the system cannot take the fault {} with these options", group);
 }
 
 std::string lack_of_size(std::size_t nodes, const campaign::Options& given, const runner::SystemConfig& system) {
@@ -117,16 +117,22 @@ std::vector<std::string> open_read_paths(const campaign::Options& given, const r
 }
 
 campaign::SuiteOffer offer_to_suite(const campaign::Options& given, const runner::RunConfig& config,
-                                    const std::vector<std::string>& possible) {
+                                    PresetGroups groups) {
   constexpr std::size_t most_nodes = 9;
   const runner::SystemConfig& system = config.system;
   campaign::SuiteOffer offer{.parameters = open_parameters(given, system),
                              .read_paths = open_read_paths(given, system)};
+  // What the system or the user rules out does not apply on any machine, so that is decided first.
+  std::ranges::transform(groups.missing, std::back_inserter(groups.possible), &TestGoal::name);
   for (const Package& package : packages()) {
     const std::string group(package.name);
-    if (auto lack = lack_of_group(group, given, config, possible); !lack.empty()) offer.group_lacks[group] = lack;
+    if (auto lack = lack_of_group(group, given, config, groups.possible); !lack.empty())
+      offer.group_lacks[group] = lack;
   }
   if (offer.group_lacks.contains("power")) offer.group_lacks["slow-sync"] = offer.group_lacks.at("power");
+  for (const TestGoal& fault : groups.missing) {
+    if (offer.group_lacks.emplace(fault.name, fault.reason).second) offer.missing_faults.insert(fault.name);
+  }
   if (offer.group_lacks.contains("partition")) offer.lack = offer.group_lacks.at("partition");
   for (std::size_t nodes = 1; nodes <= most_nodes; ++nodes) {
     if (auto lack = lack_of_size(nodes, given, system); !lack.empty()) offer.size_lacks[nodes] = lack;
@@ -190,7 +196,7 @@ SuiteSubject suite_subject(const campaign::Options& given, Settings settings, ru
   config.workload = find_workload(workload).value();
   settings.set("workload", workload);
   settings.set("preset", "hunt");
-  SuiteSubject subject{offer_to_suite(given, config, possible_groups(settings, config)),
+  SuiteSubject subject{offer_to_suite(given, config, groups_of_preset(settings, config)),
                        inherited_options(given, ChildRun::suite, workload)};
   offer_functions(subject.offer, workloads, config);
   subject.options["workload"] = workload;

@@ -6,6 +6,7 @@
 
 #include "adapters/app/campaign/hunt/suite_engine.hpp"
 #include "adapters/app/campaign/suite/suite_results.hpp"
+#include "adapters/app/runner/missing_faults.hpp"
 #include "adapters/app/runner/record/conclude.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "campaign/known_option.hpp"
@@ -26,7 +27,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// With a system, the list also says which variants do not apply to it.
+// With a system, the list also says which variants do not apply to it, or cannot be tested on this machine.
 void list_tests(const campaign::SuiteCases& cases, Console& console) {
   std::string text;
   std::vector<Value> objects;
@@ -35,9 +36,11 @@ void list_tests(const campaign::SuiteCases& cases, Console& console) {
     if (std::exchange(topic, test.topic) != test.topic) text += fmt::format("{}\n", topic);
     text += fmt::format("  {}: {}\n", test.name, test.title);
     std::map<std::string, std::vector<std::string>> by_lack;
-    for (const reports::SuiteVariant& variant : test.variants) by_lack[variant.detail].push_back(variant.name);
-    for (const auto& [lack, names] : by_lack)
-      text += fmt::format("      {}{}\n", join(names, ", "), lack.empty() ? "" : " (does not apply: " + lack + ")");
+    for (const reports::SuiteVariant& variant : test.variants) {
+      const std::string lack = fmt::format(" ({}: {})", words_of(variant.state).text, variant.detail);
+      by_lack[variant.detail.empty() ? "" : lack].push_back(variant.name);
+    }
+    for (const auto& [lack, names] : by_lack) text += fmt::format("      {}{}\n", join(names, ", "), lack);
     objects.push_back(Value::map({{"name", test.name},
                                   {"topic", test.topic},
                                   {"title", test.title},
@@ -64,6 +67,7 @@ Result<SuiteSubject> subject_of(const campaign::Matrix& matrix, Console& console
   const auto checked = possible(matrix, run, console);
   if (!checked) return checked.error();
   const runner::RunConfig config = checked.value().value_or(runner::RunConfig());
+  if (auto fine = runner::refuse_missing_faults(with_named_faults(matrix, config)); !fine) return fine.error();
   return suite_subject(matrix.targets[run.target].options, settings_of(matrix, run).value(), config,
                        hunted_workloads(matrix, config));
 }

@@ -231,6 +231,11 @@ bool can_cut_links(const Settings& settings, const systems::Description& system)
   return ::geteuid() != 0 && systems::may_leave_loopback(system) && live::user_namespace_works();
 }
 
+Error lack_of_namespaces() {
+  return Error::environment("this machine cannot create network namespaces, and the nodes bypass the fault proxy",
+                            "run as root with CAP_SYS_ADMIN, or route the peers through the proxy");
+}
+
 std::string name_of_target(const Settings& settings) {
   if (!settings.is_described()) return settings.text(settings.given("endpoints") ? "endpoints" : "target");
   if (settings.is_from_catalogue()) return settings.text("target");

@@ -22,6 +22,8 @@ Result<void> settle_described(Settings& settings, const Described& described);
 Result<void> check_size(const Settings& settings, const systems::Description& system);
 // Whether the links between its nodes can be cut: the fault proxy does not stand between those of every system.
 bool can_cut_links(const Settings& settings, const systems::Description& system);
+// Why they cannot, unless the user has chosen the fault proxy.
+Error lack_of_namespaces();
 
 // What results call the system under test.
 std::string name_of_target(const Settings& settings);

@@ -34,6 +34,7 @@ class RemoteMachines final : public Machines {
     // Nothing renews a lease during an upload.
     if (auto uploaded = on_each(nodes_, [&](RemoteNode& node) { return upload(node); }); !uploaded) return uploaded;
     if (auto started = agents_.start(journal); !started) return started;
+    if (auto fit = options_.on_reached ? options_.on_reached(*this) : Result<void>(); !fit) return fit;
     const auto surveyed = on_each(nodes_, [&](RemoteNode& node) { return survey(node); });
     if (surveyed) find_peer_addresses(nodes_);
     return surveyed && target_.takes_over ? takeover_.check_before(nodes_, options_.inventory.nodes.size()) : surveyed;
@@ -113,7 +114,10 @@ class RemoteMachines final : public Machines {
           fmt::format("remove `start` from the inventory, or use {}", instead));
     };
     switch (ability) {
-      case Ability::partitions: return works("partition", "filter_error");
+      case Ability::partitions: {
+        const auto filters = works(std::string(kind), "filter_error");
+        return filters && is_traffic_fault(kind) ? works(std::string(kind), "queue_error") : filters;
+      }
       case Ability::clocks: return works("clock", "clock_error");
       case Ability::supervised_disks: return disks_can_be_supervised();
       case Ability::joining:

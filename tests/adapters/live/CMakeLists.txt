@@ -19,6 +19,11 @@ target_link_libraries(live_no_mount PRIVATE faultline_flags)
 target_include_directories(live_no_mount PRIVATE "${PROJECT_SOURCE_DIR}")
 faultline_user_tests(live confined ENVIRONMENT NO_MOUNT=${CMAKE_CURRENT_BINARY_DIR}/live_no_mount)
 
+add_executable(live_deny_calls deny_calls/deny_calls.cpp)
+target_link_libraries(live_deny_calls PRIVATE faultline_flags)
+target_include_directories(live_deny_calls PRIVATE "${PROJECT_SOURCE_DIR}")
+faultline_user_tests(live missing_faults ENVIRONMENT DENY_CALLS=${CMAKE_CURRENT_BINARY_DIR}/live_deny_calls)
+
 # ThreadSanitizer cannot share a program with AddressSanitizer, so this test has a build of its own.
 add_test(NAME live.fault_pairs_have_no_data_race WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
          COMMAND sh -ec "cmake --preset threads; ninja -C build/threads -j $(.ci/jobs) live_test

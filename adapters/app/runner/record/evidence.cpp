@@ -40,6 +40,11 @@ void add_fault_evidence(const RunConfig& config, ReportInput& input) {
   if (input.ending == Ending::harness_failure) return;
   input.vacuous = std::move(evidence.vacuous);
   input.hardly_answered = std::move(evidence.hardly_answered);
+  // The history shows that such a fault was not injected, but neither the cause nor the remedy.
+  for (const TestGoal& goal : input.goals) {
+    if (goal.is_missing_fault)
+      std::erase_if(evidence.goals, [&](const TestGoal& one) { return one.name == goal.name; });
+  }
   put_first(input.goals, log_goals(config, *input.run));
   put_first(input.goals, evidence.goals);
 }

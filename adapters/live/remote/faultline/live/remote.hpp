@@ -27,6 +27,8 @@ struct RemoteOptions {
   std::size_t more_ports = 0;  // see NetworkNeeds
   // The nodes are members of a running cluster: their addresses are no ssh aliases, and any login but root uses sudo.
   bool are_members = false;
+  // Machines::open() calls it once can() has the hosts' answers, before any service is touched, and fails with its error.
+  std::function<Result<void>(const Machines&)> on_reached = {};
 };
 
 std::shared_ptr<Machines> make_machines(RemoteOptions options);

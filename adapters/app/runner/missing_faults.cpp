@@ -1,0 +1,102 @@
+#include "missing_faults.hpp"
+
+#include <faultline/nemesis.hpp>
+
+#include <fmt/format.h>
+
+#include "adapters/live/local/this_machine.hpp"
+#include "record/conclude.hpp"
+#include "targets.hpp"
+
+namespace faultline::runner {
+namespace {
+
+std::string_view kind_of_group(const std::string& group) {
+  const auto package = find_package(group);
+  return package ? package.value()->kind : std::string_view();
+}
+
+Result<void> machines_can_inject(const live::Machines& machines, const RunConfig& config, const std::string& group) {
+  using enum live::Ability;
+  const std::string_view kind = kind_of_group(group);
+  if (kind == "partition" || live::is_traffic_fault(kind)) return machines.can(partitions, kind);
+  if (group == "clock") return machines.can(clocks, kind);
+  if (config.faults.uses_disk_images) return group == "power" ? machines.can(disk_images, kind) : Result<void>();
+  // No machine can supervise the disk of a container.
+  const bool is_supervised = needs_supervised_disks(group) && !config.system.containers;
+  return is_supervised ? machines.can(supervised_disks, kind) : Result<void>();
+}
+
+// Otherwise the fault proxy stands in for whatever the kernel lacks.
+bool insists_on_namespaces(const RunConfig& config) {
+  if (config.system.containers || config.system.maelstrom) return false;
+  return config.system.network == live::NetworkKind::namespaces ||
+         config.faults.packets != live::PacketMechanism::automatic;
+}
+
+Error refusal_of(const std::string& what, const Error& reason) {
+  return Error::bad_input(fmt::format("{}: {}", what, reason.message), reason.remedy);
+}
+
+}  // namespace
+
+Result<void> machine_can_inject(const RunConfig& config, const std::string& group) {
+  if (config.system.remote || config.system.is_running()) return {};
+  if (!insists_on_namespaces(config) || !live::is_traffic_fault(kind_of_group(group)))
+    return machines_can_inject(*live::this_machine({}), config, group);
+  static const Result<void> queues = live::packet_faults_work();
+  return queues && config.faults.packets == live::PacketMechanism::netem ? live::netem_works() : queues;
+}
+
+TestGoal missing_fault(const std::string& group, const Error& reason) {
+  return {.area = TestGoal::Area::fault, .name = group, .reason = in_one_sentence(reason), .is_missing_fault = true};
+}
+
+Result<void> refuse_missing_faults(const RunConfig& config) {
+  if (config.is_deterministic || config.system.remote || config.system.is_running()) return {};
+  if (insists_on_namespaces(config)) {
+    static const Result<void> namespaces = live::namespaces_work();
+    if (!namespaces) return refusal_of("these options require network namespaces", namespaces.error());
+  }
+  for (const std::string& group : config.faults.set_up_for()) {
+    if (const auto can = machine_can_inject(config, group); !can) return refusal_of("--nemesis " + group, can.error());
+  }
+  return {};
+}
+
+Result<void> settle_faults_with_hosts(RunConfig& config, const live::Machines& hosts) {
+  for (const std::string& group : config.faults.set_up_for()) {
+    const auto can = machines_can_inject(hosts, config, group);
+    if (can) continue;
+    if (!config.faults.is_sampled || group != "partition") return refusal_of("--nemesis " + group, can.error());
+    config.faults.missing.push_back(missing_fault(group, can.error()));
+  }
+  return {};
+}
+
+Result<void> refuse_faults_missing_on_hosts(std::vector<RunConfig> configs) {
+  std::map<std::pair<std::filesystem::path, std::string>, std::vector<RunConfig*>> by_inventory;
+  for (RunConfig& config : configs) {
+    if (const auto& remote = config.system.remote; remote && !config.faults.packages.empty())
+      by_inventory[{remote->inventory.file, remote->target}].push_back(&config);
+  }
+  Result<void> possible;
+  for (const auto& inventory : by_inventory) {
+    const std::vector<RunConfig*>& runs = inventory.second;
+    const SystemConfig& largest = std::ranges::max(runs, {}, [](auto* run) { return run->system.nodes; })->system;
+    live::remote::RemoteOptions options = largest.remote.value_or(live::remote::RemoteOptions());
+    options.on_reached = [&](const live::Machines& hosts) -> Result<void> {
+      for (RunConfig* run : runs) possible = possible ? settle_faults_with_hosts(*run, hosts) : possible;
+      return Error::environment("the hosts were only asked");  // This ends open() before it looks at any service.
+    };
+    std::vector<NodeName> names;
+    std::ranges::transform(options.inventory.nodes, std::back_inserter(names), &live::remote::InventoryNode::name);
+    names.resize(std::min(names.size(), largest.nodes));
+    const std::string run_id = live::fresh_run_id();
+    if (const auto journal = live::Leftovers::open(run_id))
+      (void)live::remote::make_machines(options)->open(names, run_id, *journal.value()).ok();
+  }
+  return possible;
+}
+
+}  // namespace faultline::runner

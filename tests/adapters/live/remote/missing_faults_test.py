@@ -1,0 +1,36 @@
+"""Hosts that cannot inject a fault. The agent says so in its first answer."""
+import json
+import os
+import shutil
+
+from as_a_user import needs_root
+from hosts import HOSTS, OnHosts
+
+ON_HOSTS = '--target etcd --inventory nodes.toml --yes'
+
+
+@needs_root
+class MissingFaults(OnHosts):
+    def setUp(self):
+        super().setUp()
+        shutil.copy(os.environ['DENY_CALLS'], self.folder / 'deny_calls')
+        for n in HOSTS:
+            calls = 'ptrace,pidfd_getfd' if n == 2 else 'none'
+            self.on(n, f'{self.folder}/deny_calls {calls} /usr/sbin/sshd -f /root/sshd.conf -p 2222')
+        self.inventory(node='address = "10.77.0.{n}"\nport = 2222')
+
+    def test_a_named_fault_is_refused_before_a_node_starts(self):
+        found = self.state()
+        self.write('night.toml', 'name = "night"\n[targets.etcd]\ninventory = "nodes.toml"\nyes = true\n'
+                                 '[matrix]\ntarget = "etcd"\nworkload = "register"\nnemesis = ["kill", "clock"]\nseeds = [1]\n')
+        for command in f'run {ON_HOSTS} --nemesis clock', f'run {ON_HOSTS} --nemesis power', f'hunt {ON_HOSTS} --nemesis power', 'campaign night.toml':
+            with self.subTest(command):
+                self.expect(f'faultline {command}', 64, 'node n2: .*--cap-add SYS_PTRACE')
+        self.assertEqual([path for name in ('runs', 'hunts', 'campaigns') for path in self.folder.glob(f'{name}/*')], [])
+        self.expect_state(found)
+
+    def test_a_preset_names_the_partitions_that_a_host_cannot_make(self):
+        self.on(3, 'for tool in nft iptables iptables-restore; do ! path=$(command -v $tool) || mount --bind /dev/null $path; done')
+        self.expect(f'faultline run {ON_HOSTS} --nemesis partition', 64, 'node n3: ')
+        result = json.loads(self.sh(f'faultline run {ON_HOSTS} --preset partition --episodes 0 --time-limit 4s --rate 50/s --seed 1 --json', 2))
+        self.assertEqual([(goal['name'], 'node n3: ' in goal['reason']) for goal in result['tested'] if goal.get('missing')], [('partition', True)], result['tested'])
