@@ -80,8 +80,9 @@ Fields Cluster::settle_clocks(Failures& failures) {
     const bool was_disturbed = std::exchange(nodes[node].has_passing_clock_fault, false);
     if (!nodes[node].has_bent_clock() || (!was_disturbed && !nodes[node].lasting_clock_steps.empty())) continue;
     bent.push_back(node);
-    const bool slews = nodes[node].clock->settles_in() > Duration::zero();
-    if (!slews) failures.check(nodes[node].clock->reset(), places[node].name);
+    // A clock that slews has been reset already, but its lasting steps were applied again after that.
+    const bool is_reset = nodes[node].clock->settles_in() > Duration::zero() && nodes[node].lasting_clock_steps.empty();
+    if (!is_reset) failures.check(nodes[node].clock->reset(), places[node].name);
   }
   Fields settled;
   const auto until = Steady::now() + options.slew_limit;

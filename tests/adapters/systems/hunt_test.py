@@ -94,6 +94,14 @@ check = ["sh", "-c", """echo '{"id": 1, "f": "clock"}' | python3 store.py client
             self.assertIn(self.code, (0, 2), self.said)
             self.assertIn(f'wall clock is {word}', self.read('runs/latest/nodes/n1/daemon.log'))
 
+    @on_x86_or_arm64
+    def test_a_lasting_clock_step_beside_a_clock_that_still_slews_is_healed(self):
+        step = {'kind': 'clock', 'nodes': ['n1'], 'parameters': {'clock': 'wall', 'change': 'jump', 'by': '48h', 'stays': True}}
+        ahead = {'kind': 'clock', 'nodes': ['n1'], 'parameters': {'clock': 'mono', 'change': 'jump', 'by': '1s'}}
+        schedule = self.decisions({'at': '100ms', 'for': '200ms', 'fault': step}, {'at': '1s', 'for': '900ms', 'fault': ahead})
+        self.sh(f'faultline run --system . --time-limit 2s {schedule}', None)
+        self.assertIn(self.code, (0, 2), self.said)
+
     def test_slow_a_membership_change_that_is_refused_is_an_outcome(self):
         self.edit('system.toml', 'nodes = 1', 'nodes = 3')
         self.edit('system.toml', '[actions]', '[membership]\nremove = ["test", "-e", "allowed"]\n[actions]')
