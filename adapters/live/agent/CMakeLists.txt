@@ -26,6 +26,8 @@ if(FAULTLINE_SANITIZE AND NOT FAULTLINE_SANITIZE STREQUAL "core")
 endif()
 get_source_file_property(stub_options ${root}/adapters/live/clock/injection/stub.cpp DIRECTORY ${root}/adapters/live/clock COMPILE_OPTIONS)
 set_source_files_properties(${root}/adapters/live/clock/injection/stub.cpp PROPERTIES COMPILE_OPTIONS "${stub_options}")
+# The agent hashes itself and each upload, which without optimisation takes too long on a slow host.
+set_source_files_properties(${root}/history/base/sha256.cpp PROPERTIES COMPILE_OPTIONS $<${FAULTLINE_CHOOSES_LEVELS}:-O2>)
 faultline_batch(faultline-agent ${CMAKE_CURRENT_SOURCE_DIR})
 set_target_properties(faultline-agent PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin")
 install(TARGETS faultline-agent RUNTIME DESTINATION "${CMAKE_INSTALL_BINDIR}")
