@@ -223,7 +223,7 @@ TEST(ClockStub, HasNoRelocationNoVectorRegisterAndNoCallOutside) {
   const std::string code = output_of("objdump -d --no-show-raw-insn -j fl_clock_stub " + library + " 2>/dev/null");
   const bool is_arm = &native_instructions() == &arm;
   EXPECT_NE(code.find(is_arm ? "svc" : "syscall"), std::string::npos) << "nothing was examined";
-  const std::regex forbidden(is_arm ? R"([\t ][vqdz][0-9]+[.,]|[xw]28|adrp|tpidr)" : "%[xyz]mm|%st|%[fg]s:|@plt");
+  const std::regex forbidden(is_arm ? R"([\t ][vqdz][0-9]+[.,]|\b[xw]28|adrp|tpidr)" : "%[xyz]mm|%st|%[fg]s:|@plt");
   std::smatch found;
   EXPECT_FALSE(std::regex_search(code, found, forbidden)) << found.str();
   for (const char* call : {"__stack_chk", "__asan", "__ubsan"}) EXPECT_EQ(code.find(call), std::string::npos) << call;
