@@ -6,9 +6,6 @@
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
 
-#include <algorithm>
-#include <cstring>
-
 #include "injection/instructions.hpp"
 #include "injection/tracer.hpp"
 
@@ -86,7 +83,8 @@ Registers restarted(Registers r) {
 
 const std::uint32_t audit_architecture = AUDIT_ARCH_X86_64;
 const std::uint64_t system_call_size = 2;
-const TrampolineLayout trampoline_layout{.code = 0, .spare = 320, .least_size = 336};
+// User-mode Linux reads no argument from the last bytes of its addresses, where the vDSO ends.
+const TrampolineLayout trampoline_layout{.code = 16, .spare = 0, .least_size = 352};
 
 const InstructionSet& native_instructions() { return x86_64_instructions; }
 
@@ -167,11 +165,10 @@ std::vector<std::byte> trampoline(const ThreadState& state, std::size_t room) {
                              r.eflags,
                              r.rip,
                              state.signal_mask};
-  const auto code = trampoline_code();
-  std::vector<std::byte> bytes(code.size() + sizeof saved);
-  FL_ASSERT(bytes.size() <= std::min(room, trampoline_layout.spare));
-  std::memcpy(bytes.data(), code.data(), code.size());
-  std::memcpy(bytes.data() + code.size(), &saved, sizeof saved);
+  std::vector<std::byte> bytes(trampoline_layout.code);
+  for (const auto part : {trampoline_code(), std::span<const std::byte>(std::as_bytes(std::span(&saved, 1)))})
+    bytes.insert(bytes.end(), part.begin(), part.end());
+  FL_ASSERT(bytes.size() < room);
   return bytes;
 }
 
