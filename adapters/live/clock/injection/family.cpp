@@ -96,7 +96,8 @@ Result<pid_t> TracedFamily::seize_and_stop(pid_t pid, const std::shared_ptr<Page
         failure = denied(pid, EPERM);
         continue;
       }
-      threads_.try_emplace(tid, Thread{.pages = pages, .may_wait = true, .process = pid, .call = {}});
+      threads_.try_emplace(tid,
+                           Thread{.pages = pages, .has_stopped = true, .may_wait = true, .process = pid, .call = {}});
       const auto event = peek_event(tid);
       const bool is_stopped = event && event->si_pid != 0 && event->si_code == CLD_TRAPPED;
       if (!is_stopped) trace(PTRACE_INTERRUPT, tid);
@@ -155,6 +156,9 @@ void TracedFamily::handle(const siginfo_t& event) {
   if (event.si_code != CLD_TRAPPED && event.si_code != CLD_STOPPED) return handle_end(tid);
   const int signal = event.si_status & 0xff;
   Thread& thread = threads_[tid];
+  // The pages that such a child inherits have the offsets of its parent's namespace.
+  const bool is_first_stop = !std::exchange(thread.has_stopped, true) && event.si_status >> 8 == PTRACE_EVENT_STOP;
+  if (is_first_stop && has_left_parents_namespace(tid)) return patch_anew(tid);
   int request = PTRACE_CONT, delivered = 0;
   switch (event.si_status >> 8) {
     case PTRACE_EVENT_EXEC: return handle_exec(tid);
@@ -202,12 +206,17 @@ void TracedFamily::handle_creation(pid_t parent) {
 
 void TracedFamily::handle_exec(pid_t pid) {
   threads_.erase(thread_in_event(pid));  // The thread that executes a program takes the id of its process.
+  patch_anew(pid);
+  has_executed_ = true;
+}
+
+// REQUIRES: the process has one thread, which is stopped.
+void TracedFamily::patch_anew(pid_t pid) {
   Thread& thread = threads_[pid];
-  thread = {.pages = {}, .is_patched = false, .has_own_program = true, .process = pid, .call = {}};
+  thread = {.pages = {}, .is_patched = false, .has_own_program = true, .has_stopped = true, .process = pid, .call = {}};
   auto borrowed = Borrowed::traced(pid);
   const auto patched = borrowed ? patch_new_program(borrowed.value(), thread) : borrowed.error();
   if (!patched) note_unreached(pid, patched.error());
-  has_executed_ = true;
 }
 
 Result<void> TracedFamily::patch_new_program(Borrowed& borrowed, Thread& thread) {

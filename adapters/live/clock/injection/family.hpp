@@ -56,6 +56,7 @@ class TracedFamily {
     std::shared_ptr<Pages> pages;  // null also while its parent has not reported its creation
     bool is_patched = true;
     bool has_own_program = false;  // so it inherits nothing from its parent
+    bool has_stopped = false;      // since it was created
     bool may_wait = false;         // it has begun an absolute wait since the last change of the clocks
     pid_t process = 0;             // 0: not looked up yet
     std::optional<PendingCall> call;
@@ -67,6 +68,7 @@ class TracedFamily {
   void handle_end(pid_t tid);
   void handle_creation(pid_t parent);
   void handle_exec(pid_t pid);
+  void patch_anew(pid_t pid);
   Result<void> patch_new_program(Borrowed& borrowed, Thread& thread);
   Result<void> adjust_wait(pid_t tid, Thread& thread);
   void finish_call(pid_t tid, Thread& thread);

@@ -47,6 +47,13 @@ std::optional<OffsetsFromHost> offsets_from_host(pid_t pid) {
 
 }  // namespace
 
+bool has_left_parents_namespace(pid_t pid) {
+  const auto own = namespace_link(pid, "time");
+  // Most processes are in ours, and their parents need not be looked up.
+  if (own == namespace_link(::getpid(), "time") || status_field(pid, "Tgid") != std::to_string(pid)) return false;
+  return own != namespace_link(std::atoi(status_field(pid, "PPid").c_str()), "time");
+}
+
 Result<NamespaceOffsets> namespace_offsets_of(pid_t pid) {
   NamespaceOffsets offsets{};
   const auto link = namespace_link(pid, "time");

@@ -9,6 +9,8 @@
 
 namespace faultline::live::clock {
 
+// Whether the process was forked into another namespace than its parent is in.
+bool has_left_parents_namespace(pid_t pid);
 // All zero if the process is in this one's namespace.
 Result<NamespaceOffsets> namespace_offsets_of(pid_t pid);
 

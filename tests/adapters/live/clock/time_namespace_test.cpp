@@ -81,6 +81,20 @@ TEST(TimeNamespace, AWaitInOneFollowsTheSkewedClock) {
   }
 }
 
+TEST(TimeNamespace, AChildThatIsForkedIntoOneIsSlowedFromItsOwnTime) {
+  FL_SKIP_UNLESS(time_namespaces_work());
+  Target target;
+  target.expect_ready();
+  auto tracer = ClockTracer::attach(target.pid(), [&] { return std::vector{target.pid()}; });
+  ASSERT_TRUE(tracer.ok()) << tracer.error().to_string();
+  const std::int64_t began = test::true_clock(CLOCK_MONOTONIC);
+  ASSERT_TRUE(tracer.value().set({.group = ClockGroup::mono, .kind = ClockChange::Kind::jump, .by = 1h}).ok());
+  ASSERT_TRUE(tracer.value().set({.group = ClockGroup::mono, .kind = ClockChange::Kind::rate, .rate = 0.5}).ok());
+  ASSERT_EQ(target.ask("unshare"), "unshared");
+  const auto skews = target.skews("fork");
+  EXPECT_NEAR(skews.at(1), 3600e3, 2 * test::milliseconds(Duration(test::true_clock(CLOCK_MONOTONIC) - began)));
+}
+
 // The outer process has no part in the namespace that it has made for its children.
 TEST(TimeNamespace, TheOffsetsOfAProcessAreNotThoseOfItsFutureChildren) {
   FL_SKIP_UNLESS(time_namespaces_work());

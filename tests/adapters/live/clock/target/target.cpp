@@ -19,9 +19,11 @@
 //   sleep      answers `sleeping`, and sleeps for an hour by a relative nanosleep
 //   compute HOW   answers `computing`, computes without a system call until SIGUSR1 arrives, and answers `intact` or `corrupt`.
 //              With HOW = scalable it uses the SVE registers, if the processor has any
+//   unshare    makes a time namespace for its children, in which the monotonic clock is a million seconds ahead
 //   quit
 #include <poll.h>
 #include <pthread.h>
+#include <sched.h>
 #include <signal.h>
 #include <sys/auxv.h>
 #include <sys/prctl.h>
@@ -274,6 +276,13 @@ void answer_compute(bool is_scalable) {
   std::puts(survive && afterwards.ss_sp == handler_stack ? "intact" : "corrupt");
 }
 
+void answer_unshare() {
+  constexpr int new_time_namespace = 0x80;  // CLONE_NEWTIME, which older system headers lack
+  std::FILE* offsets = ::unshare(new_time_namespace) == 0 ? std::fopen("/proc/self/timens_offsets", "w") : nullptr;
+  const bool is_made = offsets != nullptr && std::fputs("monotonic 1000000 0\n", offsets) >= 0;
+  std::puts(offsets != nullptr && std::fclose(offsets) == 0 && is_made ? "unshared" : "failed");
+}
+
 void answer_stats() {
   std::printf("loops=%lu backward=%lu corrupt=%lu signals=%lu threads=%lu\n", loops.load(), backward.load(),
               corrupt.load(), signals.load(), threads.load());
@@ -306,6 +315,7 @@ int main(int argc, char** argv) {
     if (command == "child") answer_child();
     if (command == "spawn") answer_spawn();
     if (command.starts_with("until ")) answer_until(command);
+    if (command == "unshare") answer_unshare();
     if (command == "sleep") answer_sleep();
     if (command.starts_with("compute ")) answer_compute(command == "compute scalable");
     if (command == "quit") return 0;
