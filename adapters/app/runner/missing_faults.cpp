@@ -34,6 +34,10 @@ bool insists_on_namespaces(const RunConfig& config) {
          config.faults.packets != live::PacketMechanism::automatic;
 }
 
+std::string request_for(const RunConfig& config, const std::string& group) {
+  return (config.faults.schedule ? "the schedule has the fault " : "--nemesis ") + group;
+}
+
 Error refusal_of(const std::string& what, const Error& reason) {
   return Error::bad_input(fmt::format("{}: {}", what, reason.message), reason.remedy);
 }
@@ -59,7 +63,8 @@ Result<void> refuse_missing_faults(const RunConfig& config) {
     if (!namespaces) return refusal_of("these options require network namespaces", namespaces.error());
   }
   for (const std::string& group : config.faults.set_up_for()) {
-    if (const auto can = machine_can_inject(config, group); !can) return refusal_of("--nemesis " + group, can.error());
+    if (const auto can = machine_can_inject(config, group); !can)
+      return refusal_of(request_for(config, group), can.error());
   }
   return {};
 }
@@ -68,7 +73,7 @@ Result<void> settle_faults_with_hosts(RunConfig& config, const live::Machines& h
   for (const std::string& group : config.faults.set_up_for()) {
     const auto can = machines_can_inject(hosts, config, group);
     if (can) continue;
-    if (!config.faults.is_sampled || group != "partition") return refusal_of("--nemesis " + group, can.error());
+    if (!config.faults.is_sampled || group != "partition") return refusal_of(request_for(config, group), can.error());
     config.faults.missing.push_back(missing_fault(group, can.error()));
   }
   return {};

@@ -103,6 +103,9 @@ Result<FinishedRun> execute_here(RunConfig config, const RunPlan& plan, const Ru
     if (const std::string lack = running->state().lacks.members; !lack.empty())
       remarks.quorum = "unknown, so the cluster may have had no voter to spare; " + lack;
   }
+  // A run that requires its faults names the cause by their own goals.
+  if (const auto denial = target.denial_of_clocks(); denial && config.faults.required == RequiredFaults::none)
+    config.faults.missing.push_back(missing_fault("clock", *denial));
   const live::FileCalls file_calls = target.take_file_calls();
   const bool sees_leaders = target.events() != nullptr && target.events()->can_watch({RoleTrigger{"leader", {}}});
   console.phase("tear down");

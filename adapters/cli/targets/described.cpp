@@ -233,7 +233,7 @@ bool can_cut_links(const Settings& settings, const systems::Description& system)
 
 Error lack_of_namespaces() {
   return Error::environment("this machine cannot create network namespaces, and the nodes bypass the fault proxy",
-                            "run as root with CAP_SYS_ADMIN, or route the peers through the proxy");
+                            "run as root, in a container with --privileged, or route the peers through the proxy");
 }
 
 std::string name_of_target(const Settings& settings) {

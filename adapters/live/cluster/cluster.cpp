@@ -445,6 +445,7 @@ Result<void> Cluster::wait_for_node(const NodePlace& place, Steady::time_point u
     const auto ready = options.ready(place, limit);
     if (ready) return {};
     last = ready.error().message;
+    if (network->lost()) break;
     std::this_thread::sleep_for(pause);
   }
   return node_error(
@@ -472,6 +473,7 @@ Result<void> Cluster::wait_until_ready(const Indices& which, Duration limit) {
   wait_unlocked([&, known = places] {
     visit(which, [&](std::size_t node) { outcomes[node] = wait_for_node(known[node], until); });
   });
+  if (auto lost = network->lost()) return *lost;
   Failures failures;
   for (const std::size_t node : which) {
     if (failures.check(outcomes[node]) && supervisor) supervisor->became_ready(node);

@@ -154,6 +154,8 @@ struct Cluster {
   LocalClusterOptions options;
   NetworkLimits limits;
   std::atomic<bool> stopping{false};
+  std::optional<Error> denial_of_clocks;  // see Target::denial_of_clocks()
+  bool has_changed_a_clock = false;
   std::atomic<bool> has_unadjusted_waits{false};  // a clock fault may have made a timed wait of a node hang
   std::mutex mutex;
   std::condition_variable wait_ended;  // a fault has the lock again

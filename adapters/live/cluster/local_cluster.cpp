@@ -86,11 +86,16 @@ std::vector<NodeName> LocalCluster::known_leaders() const {
 }
 std::optional<Error> LocalCluster::lost() const {
   if (auto machine = cluster_->machines->lost()) return machine;
+  if (auto network = cluster_->network ? cluster_->network->lost() : std::nullopt) return network;
   if (const Gate* gate = cluster_->network ? cluster_->network->gate() : nullptr;
       gate != nullptr && gate->was_overloaded())
     return Error::environment("the machine could not keep up with the messages between the nodes",
                               "try --parallel 1, or the optimised build (./faultline --optimised)");
   return cluster_->supervisor ? cluster_->supervisor->harness_error() : std::nullopt;
+}
+std::optional<Error> LocalCluster::denial_of_clocks() const {
+  const std::scoped_lock lock(cluster_->mutex);
+  return cluster_->has_changed_a_clock ? std::nullopt : cluster_->denial_of_clocks;
 }
 Result<void> LocalCluster::can_watch(const EventTrigger& trigger) const { return cluster_->can_watch(trigger); }
 

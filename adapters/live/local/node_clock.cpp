@@ -23,9 +23,25 @@ Result<void> NodeClock::change(pid_t pid, const ClockChange& change) {
   if (!tracer_ && !patched_) {
     if (auto patched = patch(); !patched) return patched;
   }
-  patched_ = true;
+  const bool was_patched = std::exchange(patched_, true);
+  if (auto reached = check_server_is_patched(); !reached) {
+    if (!was_patched) (void)restore().ok();
+    return reached;
+  }
   return set_everywhere(change);
 }
+
+// Otherwise the clock reads of a wrapper script would count as the effect of the fault. If no process is seen to listen,
+// the server may be the one that cannot be looked into.
+Result<void> NodeClock::check_server_is_patched() const {
+  const std::vector<std::string> reasons = unreached();
+  if (reasons.empty()) return {};
+  const pid_t server = server_of(daemon_);
+  if (!listening_of(server).empty() && has_clock_patch(server)) return {};
+  return Error::environment(reasons.back(), is_denied() ? "run as root, in a container with --cap-add SYS_PTRACE" : "");
+}
+
+bool NodeClock::is_denied() const { return hidden_in_family_of(daemon_) != 0; }
 
 void NodeClock::start_tracing() {
   const auto stat = read_stat(daemon_);

@@ -46,6 +46,7 @@ class NodeClock final : public ClockControl {
   [[nodiscard]] std::vector<std::string> unreached() const override {
     return tracer_ ? tracer_->unreached() : unreached_;
   }
+  [[nodiscard]] bool is_denied() const override;
   [[nodiscard]] std::string unadjusted_waits() const override;
   // Wall is right at once; mono steps forward, or slews until it is.
   Result<void> reset() override;
@@ -64,6 +65,7 @@ class NodeClock final : public ClockControl {
   void start_tracing();
   Result<void> patch();
   void patch_relatives();
+  [[nodiscard]] Result<void> check_server_is_patched() const;
   void release_relatives();
   Result<void> set_everywhere(const ClockChange& change);
 

@@ -159,6 +159,16 @@ std::string boot_id() {
 
 std::vector<pid_t> family_of(pid_t pid) { return family_among(pid, all_processes()); }
 
+// A process that is ending is hidden too, but has no command line any more.
+pid_t hidden_in_family_of(pid_t pid) {
+  for (const pid_t member : family_of(pid)) {
+    std::error_code error;
+    (void)std::filesystem::read_symlink(proc_path(member, "exe"), error);
+    if (error == std::errc::permission_denied && !read_proc(proc_path(member, "cmdline")).empty()) return member;
+  }
+  return 0;
+}
+
 std::vector<std::string> listening_of(pid_t pid) {
   std::set<std::string> open;
   std::error_code error, gone;

@@ -54,6 +54,9 @@ std::string boot_id();
 
 // A process and those that descend from it, parents first; no zombies.
 std::vector<pid_t> family_of(pid_t pid);
+// The first of the process and its descendants that this one may not look into or trace; 0 if there is none. Without
+// CAP_SYS_PTRACE, that is one which has changed its user or is not dumpable.
+pid_t hidden_in_family_of(pid_t pid);
 // The TCP ports on which this process listens: "0.0.0.0:7000", "[::]:7000".
 std::vector<std::string> listening_of(pid_t pid);
 // The first of its family that listens: the server that a script has started. The process itself if none does.

@@ -128,8 +128,9 @@ Result<void> Volume::mount() {
   auto mounted =
       run_checked({"mount", "-t", "ext4", "-o", "loop,noatime,nodev", image_.string(), folder_.string()}, "", "");
   if (!mounted) {
-    return Error::environment("cannot mount the node's disk image: " + mounted.error().message,
-                              "run as root, with loop devices (modprobe loop)");
+    return Error::environment(
+        "cannot mount the node's disk image: " + mounted.error().message.substr(0, mounted.error().message.find('\n')),
+        "run as root, with loop devices (modprobe loop); a container needs --privileged");
   }
   is_mounted_ = true;
   return {};

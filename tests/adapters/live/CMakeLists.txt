@@ -17,7 +17,7 @@ add_dependencies(live_test live_gossip live_victim)
 add_executable(live_no_mount no_mount/no_mount.cpp)
 target_link_libraries(live_no_mount PRIVATE faultline_flags)
 target_include_directories(live_no_mount PRIVATE "${PROJECT_SOURCE_DIR}")
-faultline_user_tests(live confined ENVIRONMENT NO_MOUNT=${CMAKE_CURRENT_BINARY_DIR}/live_no_mount)
+faultline_user_tests(live confined hidden_servers ENVIRONMENT NO_MOUNT=${CMAKE_CURRENT_BINARY_DIR}/live_no_mount)
 
 add_executable(live_deny_calls deny_calls/deny_calls.cpp)
 target_link_libraries(live_deny_calls PRIVATE faultline_flags)

@@ -27,7 +27,9 @@ void require_lost_faults(std::vector<CampaignGoals>& tested, const std::set<std:
     for (TestGoal& goal : goals) {
       if (!goal.is_missing_fault || !earlier.contains(fault_in_cell(goal, cell))) continue;
       goal.need = TestGoal::Need::required;
-      goal.reason += ". An earlier night had this; to do without it, leave it out with `without` or `nemesis`";
+      goal.reason +=
+          ". An earlier night had this; to do without it, name the other faults in `nemesis`, or add `without` to a "
+          "preset or hunt";
     }
   }
 }

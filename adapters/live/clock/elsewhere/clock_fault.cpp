@@ -7,6 +7,7 @@ Result<void> clock_faults_work() {
   return Error::environment("clock faults of live processes need x86-64 or arm64",
                             "use clock faults in `faultline sim`");
 }
+bool has_clock_patch(pid_t) { return false; }
 Result<bool> undo_clock_patch(const ClockUndo&) { return false; }
 
 struct ClockFault::Impl {};

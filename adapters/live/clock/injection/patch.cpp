@@ -317,3 +317,8 @@ Result<TakenOut> halt_and_take_out(const ClockUndo& undo) {
 }
 
 }  // namespace faultline::live::clock
+
+bool faultline::live::has_clock_patch(pid_t pid) {
+  const auto is_ours = [](const clock::Mapping& m) { return m.name.find(clock::file_name) != std::string::npos; };
+  return std::ranges::any_of(clock::mappings_of(pid), is_ours);
+}

@@ -6,6 +6,7 @@
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -148,7 +149,9 @@ Error denied(pid_t pid, int error) {
                                                    : "run `sysctl kernel.yama.ptrace_scope=0`, or run as root");
   }
   return Error::environment(who + " may not be traced: " + errno_message(error),
-                            "run as the same user or as root, in a container with --cap-add SYS_PTRACE");
+                            ::geteuid() == 0
+                                ? "in a container, add --cap-add SYS_PTRACE, and allow ptrace in its seccomp profile"
+                                : "run as root, in a container with --cap-add SYS_PTRACE");
 }
 
 Result<std::uint64_t> peek(pid_t tid, std::uint64_t address) {

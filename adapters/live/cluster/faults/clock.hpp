@@ -45,8 +45,11 @@ class Handler<action::Clock> final : public FaultHandler {
       } else if (node(at).starts_awaited > 0 && !node(at).has_bent_clock()) {
         skip(at, "is starting");
       } else if (const auto changed = node(at).clock->change(node(at).pid(), change_); !changed) {
-        skip(at, changed.error().message);
+        const Error& error = changed.error();
+        skip(at, error.remedy.empty() ? error.message : error.message + "; " + error.remedy);
+        if (node(at).clock->is_denied()) cluster_.denial_of_clocks = error;
       } else {
+        cluster_.has_changed_a_clock = true;
         taken_.push_back(at);
         node(at).has_passing_clock_fault |= !stays_;
         reads_before_[at] = reads(at);

@@ -53,6 +53,7 @@ class ClusterTarget : public Target {
     return cluster_->place(node).addresses.client;
   }
   [[nodiscard]] std::map<std::string, std::string> unavailable_faults() const override;
+  [[nodiscard]] std::optional<Error> denial_of_clocks() const override { return cluster_->denial_of_clocks(); }
   [[nodiscard]] std::optional<Error> lost() const override { return cluster_->lost(); }
   void supervise(Duration recovery_limit) override { cluster_->supervise(recovery_limit); }
   void observe_now() override { cluster_->observe_now(); }

@@ -212,6 +212,8 @@ class LocalCluster final : public FaultPort, public EventPort {
   [[nodiscard]] ClientRoute client_route(const NodeName& node, std::size_t worker) const;
   // How the nodes are connected: a sentence for Target::describe().
   [[nodiscard]] std::string network_description() const;
+  // See Target::denial_of_clocks().
+  [[nodiscard]] std::optional<Error> denial_of_clocks() const;
   // See Target::lost().
   [[nodiscard]] std::optional<Error> lost() const;
   // Daemons that ended without being asked to: "n2: killed by signal 6 (SIGABRT), log …". A finding about the system under test.

@@ -93,6 +93,8 @@ struct ClockControl {
   [[nodiscard]] virtual Duration settles_in() const = 0;
   // The reason for each other process of the node that could not be patched, and kept its true clocks.
   [[nodiscard]] virtual std::vector<std::string> unreached() const { return {}; }
+  // Whether change() has failed for lack of the right to trace a process of the daemon.
+  [[nodiscard]] virtual bool is_denied() const { return false; }
   // Whether launch() also reaches the programs that the daemon's command goes on to execute, as a script does.
   [[nodiscard]] virtual bool follows_programs() const { return false; }
   // Why the daemon's waits for an absolute time may end by the true clock. Empty if they follow the skewed one.

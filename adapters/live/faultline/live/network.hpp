@@ -157,6 +157,8 @@ struct Network {
   // {"reachable_pairs":6,"sounded_links":2}; the error names the pairs that stay silent. REQUIRES: no fault is in force.
   virtual Result<Value> probe(Duration limit) = 0;
   [[nodiscard]] virtual NetworkCounters counters() = 0;
+  // Why it cannot carry the nodes' traffic. Never waits; any thread.
+  [[nodiscard]] virtual std::optional<Error> lost() const { return std::nullopt; }
 
   // Moves the calling thread to where clients live: sockets it opens from now on reach the nodes.
   virtual Result<void> enter() const = 0;

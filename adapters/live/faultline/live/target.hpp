@@ -48,6 +48,8 @@ struct Target {
   [[nodiscard]] virtual RunRemarks remarks() const { return {}; }
   // Faults this target cannot take in this place, each with the reason; shown before the run starts.
   [[nodiscard]] virtual std::map<std::string, std::string> unavailable_faults() const = 0;
+  // Why no clock fault could be injected, if this machine may not trace the nodes. That shows only once they run.
+  [[nodiscard]] virtual std::optional<Error> denial_of_clocks() const { return std::nullopt; }
   // Why the run cannot go on, whatever is healed: a machine is gone, or its disk is full. Never waits. REQUIRES: between set_up() and tear_down().
   [[nodiscard]] virtual std::optional<Error> lost() const { return std::nullopt; }
   // Before set_up(): from then on crashes and fatal log lines are recorded, crashed daemons are restarted, and a node that does

@@ -124,6 +124,7 @@ struct Proxy::Core {
   asio::steady_timer opened;  // cancelled when a gate opens: wakes everybody who waits for one
   std::vector<std::weak_ptr<Connection>> connections;
   ProxyCounters counts;
+  std::atomic<pid_t>* hidden_process = nullptr;
   std::optional<Interception> interception;
   Gate* suite_gate = nullptr;
   std::vector<NodeName> names;  // with that gate, as are the next three
@@ -146,6 +147,7 @@ struct Proxy::Core {
   bool make_room(std::size_t from, std::size_t to);
   bool admit(const ConnectionPointer& connection, std::uint16_t port);
   [[nodiscard]] std::optional<std::size_t> owner(std::uint64_t inode) const;
+  void look_for_hidden_process() const;
 
   asio::awaitable<void> accept_loop(std::size_t node);
   asio::awaitable<void> serve(ConnectionPointer connection);
@@ -222,6 +224,13 @@ std::optional<std::size_t> Proxy::Core::owner(std::uint64_t inode) const {
     if (owns_socket(command, inode)) return targets.size() + (1U << client_bits);  // a client that no cut names
   }
   return std::nullopt;
+}
+
+void Proxy::Core::look_for_hidden_process() const {
+  if (hidden_process == nullptr || interception) return;
+  for (const pid_t daemon : processes) {
+    if (const pid_t hidden = daemon > 0 ? hidden_in_family_of(daemon) : 0; hidden != 0) *hidden_process = hidden;
+  }
 }
 
 Result<std::uint16_t> Proxy::Core::listen(std::size_t index) {
@@ -327,7 +336,7 @@ asio::awaitable<std::optional<std::uint16_t>> Proxy::Core::attribute(ConnectionP
   // A daemon may connect before the harness has heard of its pid.
   while (std::chrono::steady_clock::now() < until) {
     const auto inode = sockets.inode(remote.port(), local.port());
-    if (!inode) co_return std::nullopt;  // the opener has closed it
+    if (!inode) break;  // the opener has closed it
     if (const auto node = owner(*inode)) {
       connection->from = *node;
       co_return targets[connection->to];
@@ -336,6 +345,8 @@ asio::awaitable<std::optional<std::uint16_t>> Proxy::Core::attribute(ConnectionP
     interval *= 2;
     co_await pause.async_wait(token);
   }
+  const bool was_open_without_owner = interval > first_look_again;
+  if (was_open_without_owner) look_for_hidden_process();
   co_return std::nullopt;
 }
 
@@ -597,6 +608,7 @@ Result<std::vector<std::uint16_t>> Proxy::start() {
   core_->interception = std::exchange(interception_, std::nullopt);
   core_->suite_gate = gate_;
   core_->names = names_;
+  core_->hidden_process = hidden_process_;
   if (gate_ != nullptr) core_->most_connections = affordable_connections();
   std::vector<std::uint16_t> ports;
   try {

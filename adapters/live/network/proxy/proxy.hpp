@@ -27,6 +27,7 @@
 
 #include <boost/asio/io_context.hpp>
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -71,6 +72,9 @@ class Proxy {
 
   // The gate must outlive the proxy. `names` are those of the nodes. REQUIRES: start() has not been called.
   void submit_to(Gate& gate, std::vector<NodeName> names);
+  // Stores there the pid of a node's process whose sockets cannot be seen, once a connection could not be attributed.
+  // It must outlive the proxy. REQUIRES: start() has not been called.
+  void report_hidden_process_to(std::atomic<pid_t>& pid) { hidden_process_ = &pid; }
   // Opens the listeners and starts the thread; the ports, by node, those for clients last.
   Result<std::vector<std::uint16_t>> start();
   // The address from which a worker's client connects.
@@ -104,6 +108,7 @@ class Proxy {
   MakeFramer framer_;
   std::optional<Interception> interception_;
   Gate* gate_ = nullptr;
+  std::atomic<pid_t>* hidden_process_ = nullptr;
   std::vector<NodeName> names_;
   std::unique_ptr<Core> core_;
   std::thread thread_;

@@ -102,6 +102,7 @@ Result<void> ProxyNetwork::set_up() {
     more_ports_.push_back(std::move(port).value());
   }
   proxy_ = std::make_unique<Proxy>(std::move(targets), std::move(clients), options_.framer);
+  proxy_->report_hidden_process_to(hidden_process_);
   if (options_.needs.gate) proxy_->submit_to(gate_, options_.nodes);
   auto advertised = proxy_->start();
   if (!advertised) return advertised.error();
@@ -337,6 +338,14 @@ Result<Value> ProxyNetwork::probe(Duration limit) {
                               " frames");
   }
   return Value::map({{"reachable_pairs", pairs}, {"sounded_links", sounded.value()}});
+}
+
+std::optional<Error> ProxyNetwork::lost() const {
+  if (hidden_process_ == 0) return std::nullopt;
+  return Error::environment(
+      "the fault proxy cannot tell which node opens a connection, because process " + std::to_string(hidden_process_) +
+          " has changed its user or is not dumpable",
+      "run as root, in a container with --cap-add SYS_PTRACE; or start the server as your own user");
 }
 
 NetworkCounters ProxyNetwork::counters() {

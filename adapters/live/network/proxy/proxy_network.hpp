@@ -28,6 +28,7 @@ class ProxyNetwork final : public Network {
   Result<void> daemon_started(const NodeName& node, pid_t pid) override;
   Result<void> apply(const Grudge& grudge) override;
   Result<std::int64_t> probe_cut(const Grudge& grudge) override;
+  [[nodiscard]] std::optional<Error> lost() const override;
   std::optional<std::string> find_bypass(const Grudge& grudge) override;
   Result<void> shape(const Traffic& traffic) override;
   [[nodiscard]] Result<void> can_shape(const PacketRules& rules) const override;
@@ -73,6 +74,7 @@ class ProxyNetwork final : public Network {
   std::vector<Port> more_ports_;  // those of one node beside each other
   std::vector<std::uint16_t> advertised_;
   Gate gate_;
+  std::atomic<pid_t> hidden_process_{0};
   std::unique_ptr<Proxy> proxy_;
   bool was_shaped_ = false;
   std::set<std::pair<std::size_t, std::size_t>> shaped_;  // since the last probe

@@ -89,6 +89,9 @@ struct ClockUndo {
 // True: it was patched and is not any more. False: nothing to undo, the process is gone or its entries are as they were.
 Result<bool> undo_clock_patch(const ClockUndo& undo);
 
+// Whether the process has the pages of a patch, also of one that was taken out.
+bool has_clock_patch(pid_t pid);
+
 // Whether clocks can be bent here at all, by doing it to a child that is made for that and ends at once.
 Result<void> clock_faults_work();
 
