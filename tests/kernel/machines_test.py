@@ -20,7 +20,9 @@ def run_as(user, name, options):
     return f'su {user} -c "PATH=$PATH faultline run {options} {PATIENCE} --out {name} --json" >result\necho "{name}: $(tr -d "\\n" <result)"\n'
 
 
-README = run_as('user', 'passing', '--nemesis partition,clock-skew') + run_as('root', 'failing', '--nemesis partition --reads local --online')
+# The second command ends at its first stale read, for which a busy machine may need more than the usual half minute.
+README = (run_as('user', 'passing', '--nemesis partition,clock-skew') +
+          run_as('root', 'failing', '--nemesis partition --reads local --online --time-limit 10m'))
 
 
 @unittest.skipUnless(archive.own_sources(), 'needs Debian')
