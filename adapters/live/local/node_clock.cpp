@@ -109,8 +109,21 @@ void NodeClock::release_relatives() {
   relatives_.clear();
 }
 
+void NodeClock::expire_in(Duration time) {
+  expiry_ = steady_now() + time;
+  pass_on_expiry();
+}
+
+void NodeClock::pass_on_expiry() {
+  if (!expiry_ || !fault_) return;
+  const Duration left = *expiry_ - steady_now();
+  fault_->expire_in(left);
+  for (Relative& relative : relatives_) relative.fault.expire_in(left);
+}
+
 Result<void> NodeClock::set_everywhere(const ClockChange& change) {
   if (tracer_) return tracer_->set(change);
+  pass_on_expiry();
   for (Relative& relative : relatives_) {
     if (auto set = relative.fault.set(change); !set) return set;
   }

@@ -28,6 +28,9 @@ class NodeClock final : public ClockControl {
   // The daemon must survive this process, even if it is its child.
   void forbid_tracing() { may_trace_ = false; }
 
+  // The skew of a daemon that is not traced ends by itself after this time, also one that is made before then.
+  void expire_in(Duration time);
+
   // Patches the process and its descendants, unless they are patched already, and makes the change.
   Result<void> change(pid_t pid, const ClockChange& change) override;
   // A Daemon::Launch that makes the changes before the first instruction of the daemon. If that is impossible the daemon starts with its
@@ -67,6 +70,7 @@ class NodeClock final : public ClockControl {
   void patch_relatives();
   [[nodiscard]] Result<void> check_server_is_patched() const;
   void release_relatives();
+  void pass_on_expiry();
   Result<void> set_everywhere(const ClockChange& change);
 
   Leftovers* leftovers_;
@@ -80,6 +84,7 @@ class NodeClock final : public ClockControl {
   std::vector<Relative> relatives_;  // of the server, while it is patched
   std::vector<std::string> unreached_;
   std::optional<Leftovers::Id> intent_;
+  std::optional<Instant> expiry_;
 };
 
 }  // namespace faultline::live

@@ -24,6 +24,7 @@ Result<void> ClockFault::set(const ClockChange&) { return clock_faults_work(); }
 Result<void> ClockFault::restore() { return clock_faults_work(); }
 Result<void> ClockFault::reattach(const Intend&) { return clock_faults_work(); }
 Result<ClockSkew> ClockFault::read_back() { return clock_faults_work().error(); }
+void ClockFault::expire_in(Duration) {}
 ClockReads ClockFault::reads() const { return {}; }
 Duration ClockFault::settles_in() const { return {}; }
 pid_t ClockFault::pid() const { return 0; }

@@ -150,6 +150,7 @@ Result<void> ClockFault::reattach(const Intend& intend) {
   if (auto restored = impl_->restore(); !restored) return restored;
   impl_->stop_time = {};
   impl_->publish_truth();
+  clear_expiry(*impl_->pages);
   if (auto intended = intend(impl_->site.undo); !intended) return intended;
   // A process that is too busy to come to rest at one moment may do so at the next.
   constexpr int attempts = 3;
@@ -197,8 +198,13 @@ Result<void> ClockFault::set(const ClockChange& change) {
 
 Result<ClockSkew> ClockFault::read_back() {
   FL_ASSERT(impl_ && impl_->patched);
-  if (auto probed = on_tracer_thread<void>([&] { return impl_->probe(); }); !probed) return probed.error();
-  const Table& table = impl_->table();
+  // A probe during which the skew expires has seen both clocks, and is repeated.
+  bool is_expired = false;
+  do {
+    is_expired = has_expired(*impl_->pages);
+    if (auto probed = on_tracer_thread<void>([&] { return impl_->probe(); }); !probed) return probed.error();
+  } while (is_expired != has_expired(*impl_->pages));
+  const Table table = is_expired ? Table{} : impl_->table();
   for (const Probe probe : {probe_gettimeofday, probe_time}) {
     if (auto judged = impl_->judge(probe, table.clocks[CLOCK_REALTIME]); !judged) return judged.error();
   }
@@ -209,6 +215,7 @@ Result<ClockSkew> ClockFault::read_back() {
   return ClockSkew{.wall = wall.value(), .mono = mono.value()};
 }
 
+void ClockFault::expire_in(Duration time) { set_expiry(*impl_->pages, time); }
 ClockReads ClockFault::reads() const { return reads_in(*impl_->pages); }
 Duration ClockFault::settles_in() const { return time_to_settle(impl_->table()); }
 Result<void> ClockFault::restore() { return impl_->restore(); }

@@ -27,6 +27,7 @@ struct NamespaceOffsets {
 struct Parameters {
   std::uint64_t version;
   NamespaceOffsets namespace_offsets;  // The tables are in the harness's time.
+  std::int64_t expiries[clock_count];  // From then on each clock shows the true time; 0: never.
   Table tables[2];
 };
 static_assert(sizeof(Parameters) <= smallest_page);
@@ -44,9 +45,10 @@ enum Probe : int { probe_wall, probe_mono, probe_gettimeofday, probe_time, probe
 struct Scratch {
   std::uint64_t reads[16];  // by clockid_t; gettimeofday and time count as CLOCK_REALTIME
   std::uint64_t entries[entry_count];
-  std::uint64_t generation;  // of the samples, counted up when they are complete
+  std::uint64_t has_expired;  // A reader has seen an expiry. No renewal undoes that, so that no clock steps back.
+  std::uint64_t generation;   // of the samples, counted up when they are complete
   Sample samples[probe_count][sample_count];
-  std::byte stack[smallest_page - 16 * 8 - (entry_count + 1) * 8 - sizeof(Sample) * probe_count * sample_count];
+  std::byte stack[smallest_page - 16 * 8 - (entry_count + 2) * 8 - sizeof(Sample) * probe_count * sample_count];
 };
 static_assert(sizeof(Scratch) == smallest_page);
 

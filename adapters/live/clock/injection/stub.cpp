@@ -62,6 +62,9 @@ template <class Read>
     __atomic_thread_fence(__ATOMIC_ACQUIRE);
     if (__atomic_load_n(&p.version, __ATOMIC_RELAXED) == version) break;
   }
+  const std::int64_t expiry = __atomic_load_n(&p.expiries[clock], __ATOMIC_RELAXED);
+  if (expiry != 0 && t >= expiry) __atomic_store_n(&pages->scratch.has_expired, 1, __ATOMIC_SEQ_CST);
+  if (__atomic_load_n(&pages->scratch.has_expired, __ATOMIC_SEQ_CST) != 0) return t + namespace_offset;
   const std::int64_t seen = warped(segment, t) + namespace_offset;
   return seen < 0 ? 0 : seen;
 }

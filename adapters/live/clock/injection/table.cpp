@@ -30,10 +30,10 @@ struct Due {
   std::int64_t at;
 };
 
-std::vector<Due> due_soon(ClockGroup group) {
+std::vector<Due> due_in(Duration time, ClockGroup group) {
   std::vector<Due> due;
   const auto add = [&](const auto& clocks) {
-    for (const clockid_t clock : clocks) due.push_back({clock, read_clock(clock) + Duration(lead).count()});
+    for (const clockid_t clock : clocks) due.push_back({clock, read_clock(clock) + time.count()});
   };
   if (group != ClockGroup::mono) add(wall_clocks);
   if (group != ClockGroup::wall) add(mono_clocks);
@@ -81,7 +81,7 @@ Result<Table> publish_change(std::span<Pages* const> all, const Table& current, 
   constexpr auto margin = lead / 4;
   constexpr int attempts = 1000;
   for (int attempt = 0; attempt < attempts; ++attempt) {
-    const std::vector<Due> due = due_soon(change.group);
+    const std::vector<Due> due = due_in(lead, change.group);
     Table next = current;
     for (const Due& d : due) {
       const std::int64_t now = d.at - Duration(lead).count();
@@ -94,6 +94,19 @@ Result<Table> publish_change(std::span<Pages* const> all, const Table& current, 
     return next;
   }
   return Error::environment("faultline gets too little CPU time to change a clock", "run fewer tests at once");
+}
+
+// Each clock has its own, so that the stub has to read no second one.
+void set_expiry(Pages& pages, Duration time) {
+  for (const Due& due : due_in(time, ClockGroup::both))
+    __atomic_store_n(&pages.parameters.expiries[due.clock], due.at, __ATOMIC_RELAXED);
+}
+
+bool has_expired(const Pages& pages) { return __atomic_load_n(&pages.scratch.has_expired, __ATOMIC_SEQ_CST) != 0; }
+
+void clear_expiry(Pages& pages) {
+  for (std::int64_t& expiry : pages.parameters.expiries) __atomic_store_n(&expiry, 0, __ATOMIC_RELAXED);
+  __atomic_store_n(&pages.scratch.has_expired, 0, __ATOMIC_SEQ_CST);
 }
 
 ClockReads reads_in(const Pages& pages) {

@@ -22,6 +22,11 @@ const Table& table_in(const Pages& pages);
 void publish(Pages& pages, const Table& table);
 // Publishes `current` with the change in all of these pages, and returns that table once the change is in force.
 Result<Table> publish_change(std::span<Pages* const> all, const Table& current, const ClockChange& change);
+// The process reads the true time after so long. An expiry that it has seen stays until clear_expiry().
+void set_expiry(Pages& pages, Duration time);
+bool has_expired(const Pages& pages);
+// REQUIRES: the table in force is the true time.
+void clear_expiry(Pages& pages);
 
 // Without the readings of our own probes.
 ClockReads reads_in(const Pages& pages);

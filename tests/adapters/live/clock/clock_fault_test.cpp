@@ -1,5 +1,6 @@
 #include <faultline/live/clock.hpp>
 
+#include <algorithm>
 #include <cmath>
 
 #include "support.hpp"
@@ -122,6 +123,39 @@ TEST(ClockFault, ResetHealsWallAtOnceAndMonoBySlewing) {
   ASSERT_TRUE(fault.set({.group = ClockGroup::mono, .kind = Kind::reset}).ok());
   EXPECT_EQ(fault.settles_in(), Duration::zero()) << "a clock that is behind may step forward";
   EXPECT_EQ(target.stats()["backward"], 0U) << "no thread ever saw a monotonic clock step back";
+}
+
+TEST(ClockFault, ASkewEndsByItselfAfterItsPatcherHasDied) {
+  Target target;
+  target.expect_ready();
+  EXPECT_TRUE(test::in_child([&] {
+    ClockFault fault = attached(target.pid());
+    fault.expire_in(1h);
+    const bool is_skewed =
+        fault.set({.group = ClockGroup::both, .kind = Kind::jump, .by = 500s}).ok() && target.skews()[0] > 400e3;
+    fault.expire_in(50ms);
+    ::_exit(is_skewed ? 0 : 1);
+    return false;
+  }));
+  const auto is_right = [](double skew) { return std::abs(skew) < near + 1000; };
+  EXPECT_TRUE(test::eventually([&] { return std::ranges::all_of(target.skews(), is_right); }));
+}
+
+TEST(ClockFault, ALateRenewalDoesNotSetAClockBackAgain) {
+  Target target;
+  target.expect_ready();
+  ClockFault fault = attached(target.pid());
+  ASSERT_TRUE(fault.set({.kind = Kind::jump, .by = -500s}).ok());
+  fault.expire_in(0s);
+  EXPECT_NEAR(target.skews()[0], 0, near);
+  fault.expire_in(1h);
+  EXPECT_NEAR(target.skews()[0], 0, near);
+  const auto read = fault.read_back();
+  ASSERT_TRUE(read.ok()) << read.error().to_string();
+  EXPECT_NEAR(test::milliseconds(read.value().wall), 0, 1);
+  ASSERT_TRUE(fault.reattach(test::no_journal).ok());
+  ASSERT_TRUE(fault.set({.kind = Kind::jump, .by = -500s}).ok());
+  EXPECT_NEAR(target.skews()[0], -500e3, near) << "the next fault begins anew";
 }
 
 TEST(ClockFault, RefusesChangesOutOfRange) {

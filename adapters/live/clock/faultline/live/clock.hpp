@@ -117,6 +117,9 @@ class ClockFault {
   // Reads the clocks through every entry in a thread of the process: an error if one is not what the changes so far make it, by 1 ms or more.
   // REQUIRES: not restored.
   Result<ClockSkew> read_back();
+  // After this time the process reads the true time again, whatever becomes of this one. Call it again before then to put
+  // that off. Once the process has seen the expiry, no change has an effect until reattach().
+  void expire_in(Duration time);
   // Since it was attached.
   [[nodiscard]] ClockReads reads() const;
   // How long it takes until a clock that slews is right.
