@@ -73,7 +73,7 @@ Result<Json> NodeService::dispatch(const std::string& what, const Json& request)
   if (what == "prepare") return prepare(request);
   if (what == "empty") return empty();
   if (what == "locate") return locate_member(request);
-  if (what == "callers" || what == "relay" || what == "lift") return ask_member(what, request);
+  if (what == "callers" || what == "relay" || what == "allow" || what == "lift") return ask_member(what, request);
   if (what == "move_in") {
     const auto moved = move_in(request.at("service"), options_.folder);
     return moved ? Result<Json>(Json::object()) : moved.error();
@@ -192,6 +192,8 @@ Result<Json> NodeService::locate_member(const Json& request) {
       Member::locate({{request.at("host"), request.at("port")}, request.at("start"), spec, options_.folder}, *journal_);
   if (!member) return member.error();
   clock_.forbid_tracing();
+  clock_.expire_in(Duration::zero());
+  packets_.let_cuts_expire();
   deployment_ = member_ = member.value().get();
   daemon_ = std::move(member).value();
   return Json(member_->survey());
@@ -201,6 +203,7 @@ Result<Json> NodeService::ask_member(const std::string& what, const Json& reques
   if (member_ == nullptr) return Error::environment("no member has been located");
   if (what == "callers") return Json{{"ports", member_->caller_ports()}};
   if (what == "lift") return lift_faults();
+  if (what == "allow") return allow_faults(Duration(request.at("time_ns").get<std::int64_t>()));
   const auto received = member_->relay(from_hex(request.value("hex", "")).value_or(""), request.at("is_new"));
   if (!received) return received.error();
   return Json{{"hex", to_hex(received.value())}};
@@ -213,6 +216,31 @@ Result<Json> NodeService::lift_faults() {
   return state();
 }
 
+Result<Json> NodeService::allow_faults(Duration time) {
+  keep_lease(false);
+  lease_.allow(steady_now(), time);
+  keep_lease(true);
+  return Json{{"lapsed", std::exchange(has_lease_lapsed_, false)}};
+}
+
+// Whatever cannot be lifted here is tried again, and reported, when the run ends.
+void NodeService::keep_lease(bool is_new) {
+  const Instant now = steady_now();
+  bool is_kept = !lease_.has_lapsed(now);
+  if (is_kept && (is_new || lease_.is_due(now))) {
+    const Duration time = lease_.renew(now);
+    clock_.expire_in(time);
+    is_kept = packets_.renew(time).ok();
+  }
+  if (is_kept) return;
+  lease_.release();
+  has_lease_lapsed_ = true;
+  // The patch stays, so that the harness can still count the reads of the clock when it heals the fault.
+  clock_.expire_in(Duration::zero());
+  (void)packets_.lift().ok();
+  (void)member_->stop({}).ok();
+}
+
 Result<Json> NodeService::empty() {
   if (auto allowed = may_empty(fs::weakly_canonical(data_)); !allowed) return allowed.error();
   fs::create_directories(data_);
@@ -221,6 +249,7 @@ Result<Json> NodeService::empty() {
 }
 
 void NodeService::look_after_daemon() {
+  if (member_ != nullptr) keep_lease(false);
   if (deployment_ != nullptr) deployment_->hold_down();
 }
 

@@ -15,6 +15,8 @@
 //   locate    host port start environment          declares the daemon to be a Member, instead of the four above; a MemberSurvey
 //   callers                                        {"ports"}: see Member for these two
 //   relay     hex is_new                           {"hex"}
+//   allow     time_ns                              its faults may last so long from now; {"lapsed"}: they have ended by themselves
+//                                                  since the last such request. See FaultLease
 //   lift                                           ends the faults of that member, and keeps their counters; the state
 //   let_in                                         other users may pass through the run's folder, to its data
 //   empty                                          empties the data folder
@@ -51,6 +53,7 @@
 #include "disk_service.hpp"
 #include "network/packet_service.hpp"
 #include "node_survey.hpp"
+#include "service/fault_lease.hpp"
 #include "service/member.hpp"
 #include "settable_clock.hpp"
 
@@ -85,6 +88,8 @@ class NodeService {
   Result<Json> locate_member(const Json& request);
   Result<Json> ask_member(const std::string& what, const Json& request);
   Result<Json> lift_faults();
+  Result<Json> allow_faults(Duration time);
+  void keep_lease(bool is_new);
   Result<Json> start(const Json& request);
   Result<Json> state();
   Result<Json> press(const Json& request);
@@ -99,6 +104,8 @@ class NodeService {
   std::unique_ptr<NodeDaemon> daemon_;
   Deployment* deployment_ = nullptr;  // the daemon, if it is one
   Member* member_ = nullptr;          // the same
+  FaultLease lease_;
+  bool has_lease_lapsed_ = false;
   NodeSurvey survey_;
   NodeClock clock_;
   std::optional<SettableClock> settable_;

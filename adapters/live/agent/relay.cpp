@@ -19,6 +19,7 @@
 #include "adapters/live/local/procfs.hpp"
 #include "keeper.hpp"
 #include "service/saved_state.hpp"
+#include "service/shell_command.hpp"
 
 namespace faultline::live::agent {
 namespace {
@@ -94,8 +95,9 @@ Result<Descriptor> start_guard(const fs::path& folder, const Descriptor& lock) {
   ::dup2(lock.get(), STDOUT_FILENO);  // which no command of the rescue inherits
   ::setenv("RESCUER", fs::read_symlink("/proc/self/exe").c_str(), 1);
   ::setenv("RESCUED", folder.c_str(), 1);
-  ::execl("/bin/sh", "sh", "-c",
-          R"(read _; [ -d "$RESCUED" ] && sleep 1 && exec "$RESCUER" rescue --folder "$RESCUED")", nullptr);
+  ::setenv(outside_command, R"(read _; [ -d "$RESCUED" ] && sleep 1 && exec "$RESCUER" rescue --folder "$RESCUED")", 1);
+  // A pause cannot end by itself, so the guard must outlive the login, whose processes systemd may kill together.
+  ::execl("/bin/sh", "sh", "-c", outside_session, nullptr);
   ::_exit(1);
 }
 

@@ -4,6 +4,9 @@
 #include <cctype>
 #include <sstream>
 
+#include <fmt/chrono.h>
+
+#include "history/base/phrases.hpp"
 #include "local/spawn.hpp"
 
 namespace faultline::live {
@@ -24,7 +27,7 @@ std::vector<std::string> addresses_of_source(const FilterSpec& plan, std::size_t
 
 std::string table_family(const FilterSpec& plan) {
   const auto has_some = [](const auto& addresses) { return !addresses.empty(); };
-  return std::ranges::any_of(plan.more_addresses, has_some) ? "inet" : ip_family(plan);
+  return plan.expires || std::ranges::any_of(plan.more_addresses, has_some) ? "inet" : ip_family(plan);
 }
 
 std::vector<std::string> source_matches(const FilterSpec& plan, std::size_t source, FilterTool tool) {
@@ -89,6 +92,7 @@ std::string nft_setup(const FilterSpec& plan) {
   std::string text = "table " + table_family(plan) + " " + plan.name + " {\n";
   for (std::size_t i = 0; i < plan.sources.size(); ++i) text += "  counter " + counter_name(i) + " { }\n";
   text += "  counter from_others { }\n";
+  if (plan.expires) text += "  set in_force { type nf_proto; flags timeout; }\n";
   text += "  chain input { type filter hook input priority -300; policy accept; }\n";
   if (!plan.clients.empty()) text += "  chain output { type filter hook output priority -300; policy accept; }\n";
   return text + "}\n";
@@ -100,6 +104,7 @@ std::string nft_rules(const FilterSpec& plan, const Dropped& dropped) {
   std::string text = "flush chain " + chain + "\n";
   if (!plan.clients.empty()) text += "flush chain " + output + "\n";
   if (dropped.empty()) return text;
+  if (plan.expires) text += "add rule " + chain + " meta nfproto != @in_force accept\n";
   const std::string port = std::to_string(plan.client_port);
   for (const auto& [first, last] : dropped.clients) {
     const std::string range = std::to_string(first) + "-" + std::to_string(last);
@@ -125,6 +130,7 @@ std::string nft_rules(const FilterSpec& plan, const Dropped& dropped) {
 
 std::string iptables_setup(const FilterSpec& plan) {
   std::string text = "*filter\n:" + plan.name + " - [0:0]\n-I INPUT 1 -j " + plan.name + "\n";
+  if (plan.expires) text += "-A " + plan.name + " -j RETURN\n";
   if (const std::string output = output_name(plan.name); !plan.clients.empty())
     text += ":" + output + " - [0:0]\n-I OUTPUT 1 -j " + output + "\n";
   return text + "COMMIT\n";
@@ -132,7 +138,8 @@ std::string iptables_setup(const FilterSpec& plan) {
 
 std::string iptables_rules(const FilterSpec& plan, const Dropped& dropped) {
   const std::string output = output_name(plan.name);
-  std::string text = "*filter\n:" + plan.name + " - [0:0]\n";  // declaring a chain of one's own empties it
+  std::string text = "*filter\n:" + plan.name + " - [0:0]\n";    // declaring a chain of one's own empties it
+  if (plan.expires) text += "-A " + plan.name + " -j RETURN\n";  // iptables_expiry() replaces it
   if (!plan.clients.empty()) text += ":" + output + " - [0:0]\n";
   const std::string port = std::to_string(plan.client_port);
   for (const auto& [first, last] : dropped.clients) {
@@ -151,6 +158,20 @@ std::string iptables_rules(const FilterSpec& plan, const Dropped& dropped) {
   }
   for (const auto& address : dropped.others) text += "-A " + plan.name + " -s " + address + " -j DROP\n";
   return text + "COMMIT\n";
+}
+
+// The set has the protocols whose packets the rules apply to, and the kernel removes them when their time is up.
+std::string nft_expiry(const FilterSpec& plan, Duration time) {
+  const auto milliseconds = std::max<std::int64_t>(time / std::chrono::milliseconds(1), 1);  // 0 would mean never
+  return fmt::format(
+      "flush set {0} {1} in_force\nadd element {0} {1} in_force {{ ipv4 timeout {2}ms, ipv6 timeout {2}ms }}\n",
+      table_family(plan), plan.name, milliseconds);
+}
+
+std::string iptables_expiry(const FilterSpec& plan, std::chrono::system_clock::time_point end) {
+  const std::time_t seconds = std::chrono::system_clock::to_time_t(std::chrono::round<std::chrono::seconds>(end));
+  return fmt::format("*filter\n-R {} 1 -m time --datestart {:%FT%T} -j RETURN\nCOMMIT\n", plan.name,
+                     fmt::gmtime(seconds));
 }
 
 std::string output_name(const std::string& name) { return name + "_o"; }
@@ -210,11 +231,17 @@ Result<bool> remove_filter(const std::string& tool, const std::string& name) {
 PacketFilter::PacketFilter(FilterTool tool, FilterSpec plan, std::string name_space)
     : tool_(tool), plan_(std::move(plan)), name_space_(std::move(name_space)) {}
 
+Result<void> PacketFilter::load(const std::string& batch) const {
+  const auto loaded = tool_ == FilterTool::nft
+                          ? run_checked({"nft", "-f", "-"}, batch, name_space_)
+                          : run_checked({"iptables-restore", "--noflush", "-w", "5"}, batch, name_space_);
+  return loaded ? Result<void>() : loaded.error();
+}
+
 Result<void> PacketFilter::set_up() {
-  auto loaded = tool_ == FilterTool::nft
-                    ? run_checked({"nft", "-f", "-"}, nft_setup(plan_), name_space_)
-                    : run_checked({"iptables-restore", "--noflush", "-w", "5"}, iptables_setup(plan_), name_space_);
-  if (!loaded) return loaded.error();
+  if (auto loaded = load(tool_ == FilterTool::nft ? nft_setup(plan_) : iptables_setup(plan_)); !loaded) return loaded;
+  // That shows at once whether this kernel can end rules by itself.
+  if (plan_.expires) return expire_in(Duration::zero());
   if (tool_ != FilterTool::nft || table_family(plan_) != "ip" || !plan_.ports.empty() || !plan_.clients.empty())
     return {};
   auto opened = NftSocket::open(name_space_, plan_.name);
@@ -226,17 +253,18 @@ Result<void> PacketFilter::set_up() {
 Result<void> PacketFilter::drop(const Dropped& dropped) {
   FL_ASSERT(dropped.clients.empty() || !plan_.clients.empty());
   if (socket_) return socket_->replace_rules(address_rules(plan_, dropped));
-  if (tool_ == FilterTool::nft) {
-    auto loaded = run_checked({"nft", "-f", "-"}, nft_rules(plan_, dropped), name_space_);
-    if (!loaded) return loaded.error();
-    return {};
-  }
+  if (tool_ == FilterTool::nft) return load(nft_rules(plan_, dropped));
   auto before = dropped_packets();
   if (!before) return before.error();
-  auto loaded = run_checked({"iptables-restore", "--noflush", "-w", "5"}, iptables_rules(plan_, dropped), name_space_);
-  if (!loaded) return loaded.error();
+  if (auto loaded = load(iptables_rules(plan_, dropped)); !loaded) return loaded;
   dropped_before_ = before.value();
   return {};
+}
+
+Result<void> PacketFilter::expire_in(Duration time) {
+  FL_ASSERT(plan_.expires);
+  return load(tool_ == FilterTool::nft ? nft_expiry(plan_, time)
+                                       : iptables_expiry(plan_, std::chrono::system_clock::now() + time));
 }
 
 Result<std::int64_t> PacketFilter::dropped_packets() {
@@ -257,7 +285,11 @@ Result<bool> PacketFilter::has_rules() const {
   auto listing = nft ? run_checked({"nft", "list", "chain", table_family(plan_), plan_.name, "input"}, "", name_space_)
                      : run_checked({"iptables-save", "-t", "filter"}, "", name_space_);
   if (!listing) return listing.error();
-  return listing.value().find(nft ? " drop\n" : "\n-A " + plan_.name + " ") != std::string::npos;
+  if (nft) return listing.value().find(" drop\n") != std::string::npos;
+  const auto drops = [&](const std::string& rule) {
+    return rule.starts_with("-A " + plan_.name + " ") && rule.ends_with("-j DROP");
+  };
+  return std::ranges::any_of(split(listing.value(), '\n'), drops);
 }
 
 Result<bool> PacketFilter::is_set_up() const {

@@ -5,6 +5,7 @@
 // they come from and go to, which are dropped both ways.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -14,6 +15,7 @@
 #include <vector>
 
 #include <faultline/result.hpp>
+#include <faultline/time.hpp>
 
 #include "nft_socket.hpp"
 
@@ -41,6 +43,7 @@ struct FilterSpec {
   PortSet ports;  // of the sources, only packets from or to these are touched; empty: all
   // By source, or empty: the addresses that it has besides. Only nft drops those of IPv6.
   std::vector<std::vector<std::string>> more_addresses;
+  bool expires = false;  // Nothing is dropped beyond the time that PacketFilter::expire_in() has last given.
 };
 
 // What is dropped: in, and of connections of clients also out.
@@ -58,6 +61,10 @@ std::string nft_setup(const FilterSpec& plan);
 std::string nft_rules(const FilterSpec& plan, const Dropped& dropped);
 std::string iptables_setup(const FilterSpec& plan);
 std::string iptables_rules(const FilterSpec& plan, const Dropped& dropped);
+// Lets the rules of a filter that expires drop packets for so long from now.
+std::string nft_expiry(const FilterSpec& plan, Duration time);
+// iptables knows only whole seconds of the wall clock, so its rules may end up to half a second earlier or later.
+std::string iptables_expiry(const FilterSpec& plan, std::chrono::system_clock::time_point end);
 // The chain of what goes out.
 std::string output_name(const std::string& name);
 // The sum of "packets N" in `nft list counters`, and of "[N:B] -A NAME … -j DROP" in `iptables-save -c`.
@@ -77,8 +84,10 @@ class PacketFilter {
   PacketFilter(FilterTool tool, FilterSpec plan, std::string name_space);
 
   Result<void> set_up();
-  // From now on exactly these are dropped.
+  // From now on exactly these are dropped. A filter that expires needs expire_in() afterwards.
   Result<void> drop(const Dropped& dropped);
+  // From then on the kernel lets all packets pass, whatever becomes of this process. REQUIRES: FilterSpec::expires.
+  Result<void> expire_in(Duration time);
   // Packets dropped since set_up.
   Result<std::int64_t> dropped_packets();
   // Whether a dropping rule is loaded, as the kernel says.
@@ -87,6 +96,8 @@ class PacketFilter {
   [[nodiscard]] Result<bool> is_set_up() const;
 
  private:
+  Result<void> load(const std::string& batch) const;
+
   FilterTool tool_;
   FilterSpec plan_;
   std::string name_space_;

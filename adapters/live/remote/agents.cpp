@@ -14,14 +14,15 @@ Result<Swept> ask_to_undo(RemoteNode& node, const char* request) {
   return reply ? Result<Swept>(swept_from(reply.value())) : reply.error();
 }
 
-std::string how_it_was_left(const RemoteNode& node, Duration time_to_live) {
+std::string how_it_was_left(const RemoteNode& node, const RemoteOptions& options) {
+  const std::string when =
+      options.are_members ? "at their time" : to_text(options.inventory.time_to_live) + " after the last contact";
   return fmt::format(
-      "node {} ({}) was left with its daemon {}{}{}{}. Its agent undoes the faults {} after the last contact, which "
+      "node {} ({}) was left with its daemon {}{}{}{}. Its agent undoes the faults {}, which "
       "could not be verified; `faultline doctor --heal` makes sure",
       node.link.node().name, node.link.node().ssh.to_string(),
       std::array{"down", "running", "paused"}[static_cast<std::size_t>(node.state)], node.is_cut ? ", cut off" : "",
-      node.is_shaped ? ", its packets held or changed" : "", node.bent ? ", its clock wrong" : "",
-      to_text(time_to_live));
+      node.is_shaped ? ", its packets held or changed" : "", node.bent ? ", its clock wrong" : "", when);
 }
 
 }  // namespace
@@ -101,10 +102,12 @@ Result<void> Agents::fetch_logs(RemoteNode& node, const std::filesystem::path& l
 Result<void> Agents::end(const Undone& undone, const std::filesystem::path& logs) {
   if (intents_.empty()) return {};
   auto fetched = on_each(nodes_, [&](RemoteNode& node) { return fetch_logs(node, logs); });
-  const Undone ended = from_each<Swept>(nodes_, [](RemoteNode& node) {
+  const Undone ended = from_each<Swept>(nodes_, [this](RemoteNode& node) {
     // Without its first answer, it is not known how far the agent came.
     const bool is_unknown = node.hello.is_null() && !node.link.is_lost();
-    return is_unknown ? node.link.heal(node.link.folder()) : ask_to_undo(node, "end");
+    // A member's host may still let us log in, although its agent is gone.
+    const bool may_be_reached = options_.are_members && !node.hello.is_null() && node.link.is_lost();
+    return is_unknown || may_be_reached ? node.link.heal(node.link.folder()) : ask_to_undo(node, "end");
   });
   const auto is_clean = [&](const NodeName& name) {
     const Result<Swept>& run = ended.at(name);
@@ -114,8 +117,8 @@ Result<void> Agents::end(const Undone& undone, const std::filesystem::path& logs
     if (std::ranges::all_of(intent.nodes, is_clean)) journal_->healed(intent.id);
   }
   for (const auto& node : nodes_) {
-    if (node->link.is_lost() && !node->hello.is_null() && options_.note)
-      options_.note(how_it_was_left(*node, options_.inventory.time_to_live));
+    if (node->link.is_lost() && !node->hello.is_null() && !is_clean(node->link.node().name) && options_.note)
+      options_.note(how_it_was_left(*node, options_));
   }
   auto cleaned = on_each(nodes_, [&](RemoteNode& node) {
     const NodeName& name = node.link.node().name;

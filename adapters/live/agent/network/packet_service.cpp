@@ -78,6 +78,7 @@ Result<Json> PacketService::filter(const Json& request) {
   if (!intent) return intent.error();
   filter_intent_ = intent.value();
   FilterSpec plan{.name = name_, .sources = sources_, .ports = ports_};
+  plan.expires = cut_expiry_.has_value();
   plan.more_addresses = request.value("more_addresses", plan.more_addresses);
   if (request.contains("clients")) {
     plan.clients = request["clients"].at("from").get<std::string>();
@@ -97,10 +98,23 @@ Result<Json> PacketService::drop(const Json& request) {
   if (!dropped.clients.empty() && !clients_are_told_apart_)
     return Error::environment("the source of client connections has not been declared");
   if (auto repaired = repair_rules(); !repaired) return repaired.error();
-  if (auto done = filter_->drop(dropped); !done) return done.error();
+  if (auto done = load_cut(dropped); !done) return done.error();
   dropping_ = dropped;
   was_cut_removed_ = was_cut_removed_ && !dropped.empty();
   return none();
+}
+
+Result<void> PacketService::load_cut(const Dropped& dropped) {
+  if (auto loaded = filter_->drop(dropped); !loaded || !cut_expiry_ || dropped.empty()) return loaded;
+  return filter_->expire_in(*cut_expiry_ - steady_now());
+}
+
+Result<void> PacketService::renew(Duration time) {
+  cut_expiry_ = steady_now() + time;
+  if (dropping_.empty() || filter_->expire_in(time)) return {};
+  // The reload of a firewall may have removed the rules. Those that are loaded again are renewed with that.
+  if (auto repaired = repair_rules(); !repaired) return repaired;
+  return filter_->expire_in(*cut_expiry_ - steady_now());
 }
 
 Result<void> PacketService::repair_rules() {
@@ -111,7 +125,7 @@ Result<void> PacketService::repair_rules() {
   if (is_intact.value()) return {};
   was_cut_removed_ = !dropping_.empty();
   if (auto made = is_set_up.value() ? Result<void>() : filter_->set_up(); !made) return made;
-  if (auto loaded = filter_->drop(dropping_); !loaded) return loaded;
+  if (auto loaded = load_cut(dropping_); !loaded) return loaded;
   const auto counted = filter_->dropped_packets();
   if (!counted) return counted.error();
   uncounted_packets_ = reported_packets_ - counted.value();

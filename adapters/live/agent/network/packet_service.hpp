@@ -38,6 +38,9 @@ class PacketService {
 
   static bool knows(const std::string& what);
   Result<nlohmann::json> perform(const std::string& what, const nlohmann::json& request);
+  // Partitions end by themselves from the next `filter` on, at the time that renew() has last given.
+  void let_cuts_expire() { cut_expiry_ = Instant(); }
+  Result<void> renew(Duration time);
   // Lets all packets pass, and keeps the counters.
   Result<void> lift();
   // Removes all rules; what was held back arrives. Says what was done, and what could not be.
@@ -48,6 +51,7 @@ class PacketService {
   Result<Json> filter(const Json& request);
   Result<Json> drop(const Json& request);
   Result<Json> dropped();
+  Result<void> load_cut(const Dropped& dropped);
   // Loads the rules again if something else has removed them. REQUIRES: there is a filter.
   Result<void> repair_rules();
   Result<Json> shape(const Json& request);
@@ -63,6 +67,7 @@ class PacketService {
   Leftovers& journal_;
   std::optional<PacketFilter> filter_;
   Dropped dropping_;
+  std::optional<Instant> cut_expiry_;
   bool was_cut_removed_ = false;
   std::int64_t reported_packets_ = 0;
   std::int64_t uncounted_packets_ = 0;  // those whose counters were removed

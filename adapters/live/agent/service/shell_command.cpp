@@ -71,14 +71,10 @@ Result<ShellResult> run_shell(const std::string& command, const std::map<std::st
   return Error::environment("it did not end within " + to_text(limit));
 }
 
-// The command travels in the environment, because some versions of systemd-run expand a `$` in their arguments.
 Result<ShellResult> run_outside_session(const std::string& command, std::map<std::string, std::string> environment,
                                         const std::filesystem::path& log, Duration limit) {
-  environment["faultline_command"] = command;
-  return run_shell(
-      "scope='systemd-run --scope --quiet --no-ask-password'; $scope true 2>/dev/null || scope=; "
-      "exec $scope sh -c 'eval \"`printenv faultline_command`\"'",
-      environment, log, limit);
+  environment[outside_command] = command;
+  return run_shell(outside_session, environment, log, limit);
 }
 
 }  // namespace faultline::live::agent

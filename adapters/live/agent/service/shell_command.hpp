@@ -48,4 +48,11 @@ class ShellCommand {
   std::optional<ShellResult> result_;
 };
 
+// The script that does that. The command travels in the variable `outside_command`, because some versions of systemd-run
+// expand a `$` in their arguments.
+inline constexpr const char* outside_command = "faultline_command";
+inline constexpr const char* outside_session =
+    "scope='systemd-run --scope --quiet --no-ask-password'; $scope true 2>/dev/null || scope=; "
+    "exec $scope sh -c 'eval \"`printenv faultline_command`\"'";
+
 }  // namespace faultline::live::agent

@@ -118,6 +118,17 @@ class ReachedHosts final : public MemberHosts {
   }
 
   FaultPort& faults() override { return *cluster_; }
+
+  // The watch reports a host that does not answer.
+  std::vector<NodeName> allow_faults_for(Duration time) override {
+    const auto ask = [&](RemoteNode& node) { return node.link.ask({{"do", "allow"}, {"time_ns", time.count()}}); };
+    std::vector<NodeName> lapsed;
+    for (const auto& [member, reply] : from_each<Json>(nodes_, ask)) {
+      if (reply && reply.value().value("lapsed", false)) lapsed.push_back(member);
+    }
+    return lapsed;
+  }
+
   void rely_on(const std::vector<NodeName>& members) override { watch_->rely_on(members); }
   [[nodiscard]] std::optional<std::string> why_lifted() const override { return watch_->why_lifted(); }
   [[nodiscard]] std::optional<Error> lost() const override { return cluster_->lost(); }

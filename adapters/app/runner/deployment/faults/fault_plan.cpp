@@ -30,6 +30,10 @@ bool is_risky_skew(const Decision& decision) {
   return skew->mono || !steps_back || -skew->by > largest_default_step;
 }
 
+std::string length_text(const RunConfig& config, Duration usual) {
+  return fmt::format("for {}, and at most {}", to_text(usual), to_text(longest_fault_time(config, usual)));
+}
+
 std::vector<std::string> fault_lines(const RunConfig& config) {
   const FaultConfig& faults = config.faults;
   const std::string cluster = join(config.system.access.urls, ",");
@@ -37,16 +41,16 @@ std::vector<std::string> fault_lines(const RunConfig& config) {
   if (faults.schedule) {
     lines.push_back(fmt::format("Faultline will inject these faults into {}, over SSH:", cluster));
     for (const Decision& decision : faults.schedule->decisions)
-      lines.push_back(fmt::format("  at {:g} s, for {}: {}",
+      lines.push_back(fmt::format("  at {:g} s, {}: {}",
                                   std::chrono::duration<double>(std::get<Duration>(decision.when)).count(),
-                                  to_text(decision.lasts.value_or(Duration())), sentence(decision.fault)));
+                                  length_text(config, decision.lasts.value_or(Duration())), sentence(decision.fault)));
     return lines;
   }
   lines.push_back(fmt::format(
       "For {}, Faultline will do this to one member of {} at a time, over SSH:", to_text(config.time_limit), cluster));
   for (const std::string& group : faults.packages)
-    lines.push_back(
-        fmt::format("  for {}: {}", to_text(usual_fault_time(faults, group)), sampled_fault_text(faults, group)));
+    lines.push_back(fmt::format("  {}: {}", length_text(config, usual_fault_time(faults, group)),
+                                sampled_fault_text(faults, group)));
   if (faults.packages != std::vector<std::string>{"clock"})
     lines.push_back(fmt::format(
         "Your clients will see elections, and errors from that member. The others get up to {} to take over.",
@@ -71,8 +75,11 @@ std::string fault_plan(const RunConfig& config) {
     lines.emplace_back("RISK: this skew, or its end, can expire your application's leases and so delete its keys.");
   if (config.deployment.allows_quorum_loss)
     lines.emplace_back("RISK: the cluster may lose its quorum (--allow-quorum-loss).");
-  lines.push_back(fmt::format("If Faultline or its connection ends, each host undoes its faults after {}.",
-                              to_text(hosts.inventory.time_to_live)));
+  lines.emplace_back("If Faultline or its connection ends, each host still ends a fault at its time.");
+  if (faults.has("pause") || faults.has("kill"))
+    lines.emplace_back(
+        "RISK: a pause or a kill needs a process to undo it. On a host without systemd, killing the login's processes "
+        "leaves it in force.");
   return join(lines, "\n");
 }
 

@@ -192,6 +192,12 @@ Duration longest_wait_for_majority(const RunConfig& config) {
   return std::chrono::seconds(15);
 }
 
+Duration longest_fault_time(const RunConfig& config, Duration usual) {
+  constexpr Duration time_to_inject = std::chrono::seconds(1);
+  const Duration extended = config.faults.schedule ? usual : longest_wait_for_majority(config) + time_for_stale_reads;
+  return time_to_inject + std::max(usual, extended) + time_to_heal;
+}
+
 std::size_t least_rounds(const RunConfig& config) {
   const FaultConfig& faults = config.faults;
   if (faults.schedule) return rounds_of(*faults.schedule).size();

@@ -30,6 +30,13 @@ Duration usual_fault_time(const FaultConfig& faults, const std::string& group);
 // How long the other members get to serve a write, before such a fault is healed all the same.
 Duration longest_wait_for_majority(const RunConfig& config);
 
+// How long the others must have served before such a fault ends. A deposed leader can return stale data only after that.
+inline constexpr Duration time_for_stale_reads = std::chrono::seconds(2);
+// The hosts end a fault by themselves if it has not been healed this long after its time.
+inline constexpr Duration time_to_heal = std::chrono::seconds(1);
+// The longest that a fault can last which is meant to last `usual`, counting the time to inject it and to heal it.
+Duration longest_fault_time(const RunConfig& config, Duration usual);
+
 // A run plays at least so many: one with each fault group, or all of its schedule.
 std::size_t least_rounds(const RunConfig& config);
 // The round with this number, whose faults name their nodes. The error: it names a node that is no voter, or leaves no

@@ -41,8 +41,27 @@ std::optional<std::string> Injector::reason_to_heal() const {
   return "the other members stopped serving writes";
 }
 
+Nodes Injector::allow_faults() {
+  constexpr Duration extension = std::chrono::seconds(1);
+  const Duration now = round_time_.elapsed();
+  Duration end = in_force_.begin()->first;
+  if (is_awaiting_majority_) end = std::max(end, now + extension);
+  end += time_to_heal;
+  for (const auto& [time, fault] : in_force_) end = std::min(end, fault.latest_end);
+  since_allowed_ = {};
+  return hosts_.allow_faults_for(end - now);
+}
+
+// A fault that has had its time may as well have ended by itself.
+void Injector::note_lapse(const Nodes& members) {
+  const bool is_needed = is_awaiting_majority_ || round_time_.elapsed() < in_force_.rbegin()->first;
+  if (is_needed && !members.empty() && !why_ended_early_)
+    why_ended_early_ = fmt::format("faultline or its agent on {} was held up", join(members, " and "));
+}
+
 bool Injector::hold_until(const std::function<bool()>& is_over) {
   const auto must_end = [this] {
+    if (is_awaiting_majority_ && since_allowed_.elapsed() >= std::chrono::milliseconds(250)) note_lapse(allow_faults());
     if (!why_ended_early_) why_ended_early_ = reason_to_heal();
     return why_ended_early_ || hooks_.is_ending();
   };
@@ -50,9 +69,7 @@ bool Injector::hold_until(const std::function<bool()>& is_over) {
   return !must_end();
 }
 
-// A deposed leader can return stale data only once its successor has taken a write.
 Result<void> Injector::await_majority(const FaultRound& round) {
-  constexpr Duration time_for_stale_reads = std::chrono::seconds(2);
   const Duration limit = longest_wait_for_majority(config_);
   if (!hold_until([&] { return has_majority_served() || since_last_step_.elapsed() >= limit; })) return {};
   if (!has_majority_served())
@@ -61,6 +78,19 @@ Result<void> Injector::await_majority(const FaultRound& round) {
         join(round.untouched, " and "), to_text(limit)));
   hold_until([&, watch = Stopwatch()] { return watch.elapsed() >= time_for_stale_reads; });
   return {};
+}
+
+// Its time counts from when it is in force, but its limit from now.
+Result<void> Injector::start(const TimedFault& timed) {
+  const InForce fault{&timed, round_time_.elapsed() + longest_fault_time(config_, timed.lasts)};
+  const auto entry = in_force_.emplace(round_time_.elapsed() + timed.lasts, fault);
+  // The time that was allowed for the faults of an earlier round has run out on purpose.
+  if (const Nodes lapsed = allow_faults(); in_force_.size() > 1) note_lapse(lapsed);
+  auto started = perform("start", timed);
+  in_force_.erase(entry);
+  in_force_.emplace(round_time_.elapsed() + timed.lasts, fault);
+  note_lapse(allow_faults());
+  return started;
 }
 
 Result<void> Injector::play(const FaultRound& round) {
@@ -74,23 +104,27 @@ Result<void> Injector::play(const FaultRound& round) {
   hosts_.rely_on(round.untouched);
 
   Result<void> outcome;
-  std::multimap<Duration, const TimedFault*> in_force;  // by the time of their end
-  const Stopwatch watch;
-  const auto hold_to = [&](Duration time) { return outcome && hold_until([&] { return watch.elapsed() >= time; }); };
+  round_time_ = {};
+  const auto hold_to = [&](Duration time) {
+    return outcome && hold_until([&] { return round_time_.elapsed() >= time; });
+  };
   const auto heal_up_to = [&](Duration time) {
-    for (; !in_force.empty() && in_force.begin()->first <= time; in_force.erase(in_force.begin())) {
-      hold_to(in_force.begin()->first);
-      if (auto healed = perform("stop", *in_force.begin()->second); outcome) outcome = healed;
+    while (!in_force_.empty() && in_force_.begin()->first <= time) {
+      hold_to(in_force_.begin()->first);
+      if (auto healed = perform("stop", *in_force_.begin()->second.timed); outcome) outcome = healed;
+      in_force_.erase(in_force_.begin());
+      if (!in_force_.empty()) note_lapse(allow_faults());
     }
   };
   for (const TimedFault& timed : round.faults) {
     heal_up_to(timed.at);
     if (!hold_to(timed.at)) break;
     hooks_.print(sentence(timed.fault));
-    outcome = perform("start", timed);
-    in_force.emplace(watch.elapsed() + timed.lasts, &timed);
+    outcome = start(timed);
   }
-  if (outcome && expects_writes_ && !config_.faults.schedule) outcome = await_majority(round);
+  is_awaiting_majority_ = outcome && expects_writes_ && !config_.faults.schedule;
+  if (is_awaiting_majority_) outcome = await_majority(round);
+  is_awaiting_majority_ = false;
   heal_up_to(Duration::max());
   if (!outcome || !why_ended_early_) return outcome;
   return Error::environment(*why_ended_early_ + " during a fault, which was then healed at once");

@@ -3,6 +3,8 @@
 // It writes the same notes into the history as the nemesis of any other run. One thread.
 #pragma once
 
+#include <map>
+
 #include <faultline/nemesis.hpp>
 
 #include "deployment/settling.hpp"
@@ -27,6 +29,11 @@ class Injector {
 
  private:
   Result<void> perform(const char* step, const TimedFault& timed);
+  Result<void> start(const TimedFault& timed);
+  // Tells the hosts to end their faults when the next one is due, or soon if it is being extended.
+  // Returns the members whose hosts had done so already. REQUIRES: a fault is in force.
+  Nodes allow_faults();
+  void note_lapse(const Nodes& members);
   // Waits until `is_over`, and returns false if the round has to end before that.
   bool hold_until(const std::function<bool()>& is_over);
   Result<void> await_majority(const FaultRound& round);
@@ -39,6 +46,14 @@ class Injector {
   const Hooks hooks_;
   NemesisProcess nemesis_{Rng(config_.seed)};
   // These are of the current round.
+  struct InForce {
+    const TimedFault* timed = nullptr;
+    Duration latest_end{};  // as the plan has promised it
+  };
+  Stopwatch round_time_;
+  std::multimap<Duration, InForce> in_force_;  // by the time of their end
+  bool is_awaiting_majority_ = false;
+  Stopwatch since_allowed_;
   bool expects_writes_ = false;
   Stopwatch since_last_step_;
   std::optional<std::string> why_ended_early_;

@@ -39,6 +39,10 @@ class MemberHosts {
   // It knows no leaders, so a fault has to name its nodes.
   virtual FaultPort& faults() = 0;
 
+  // Each host ends its faults by itself after this time, unless this is called again before. It must be called before a
+  // fault begins. Returns the members whose hosts have done so since the last call.
+  virtual std::vector<NodeName> allow_faults_for(Duration time) = 0;
+
   // From now on, all hosts lift their faults at once if a host is lost or one of these members fails.
   virtual void rely_on(const std::vector<NodeName>& members) = 0;
   // Why that has happened since rely_on(), if it has.
