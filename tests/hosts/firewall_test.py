@@ -28,6 +28,14 @@ class Firewall(OnSystemdHosts):
         self.valid(f'{THERE} {self.schedule((1, 2, CUT))}', 5)
         self.assertEqual(self.on(1, 'iptables -S'), rules)
 
+    def test_a_partition_that_the_open_connections_do_not_feel_is_no_pass(self):
+        """A network plugin keeps its own rules at the top of INPUT, and accepts established connections there."""
+        self.remove_nft()
+        accept = 'INPUT -m conntrack --ctstate ESTABLISHED -j ACCEPT'
+        for n in HOSTS:
+            self.on(n, f"systemd-run -q sh -c 'while sleep 0.2; do iptables -S INPUT 1 | grep -q conntrack || iptables -I {accept}; done'")
+        self.expect(f'faultline run {THERE} --rate 50/s --time-limit 6s {self.schedule((1, 3, CUT))}', 2, 'data still arrived on open connections')
+
     def test_a_reload_of_nftables_during_a_partition_is_named(self):
         self.expect_removal_is_named('systemctl reload nftables')
         self.assertEqual(self.on(1, 'nft list tables'), 'table inet firewall')

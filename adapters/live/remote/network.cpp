@@ -220,10 +220,21 @@ Result<std::int64_t> RemoteNetwork::probe_cut(const Grudge& grudge) {
 std::optional<std::string> RemoteNetwork::find_bypass(const Grudge& grudge) {
   const auto ask = [](RemoteNode& node) { return node.link.ask({{"do", "dropped"}}); };
   std::vector<NodeName> opened;
+  std::vector<std::string> unbroken;
   for (const auto& [name, reply] : from_each<Json>(nodes_, ask)) {
-    if (reply && reply.value().value("removed", false) && grudge.contains(name)) opened.push_back(name);
+    if (!reply || !grudge.contains(name)) continue;
+    if (reply.value().value("removed", false)) opened.push_back(name);
+    for (const std::size_t position : reply.value().value("heard", std::vector<std::size_t>())) {
+      const NodeName& source = nodes_.at(position)->link.node().name;
+      if (grudge.at(name).contains(source)) unbroken.push_back(fmt::format("{}->{}", source, name));
+    }
   }
-  if (opened.empty()) return std::nullopt;
+  if (opened.empty() && unbroken.empty()) return std::nullopt;
+  if (opened.empty())
+    return fmt::format(
+        "data still arrived on open connections ({}), so another firewall rule may come before ours; install nft on "
+        "the hosts",
+        fmt::join(unbroken, ", "));
   return fmt::format("something else removed its rules on {}, as the reload of a firewall does",
                      fmt::join(opened, " and "));
 }

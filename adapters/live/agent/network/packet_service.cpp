@@ -9,6 +9,7 @@
 #include <set>
 
 #include "framers.hpp"
+#include "open_connections.hpp"
 #include "wire/traffic_json.hpp"
 
 namespace faultline::live::agent {
@@ -79,7 +80,8 @@ Result<Json> PacketService::filter(const Json& request) {
   filter_intent_ = intent.value();
   FilterSpec plan{.name = name_, .sources = sources_, .ports = ports_};
   plan.expires = cut_expiry_.has_value();
-  plan.more_addresses = request.value("more_addresses", plan.more_addresses);
+  plan.more_addresses = more_addresses_ = request.value("more_addresses", plan.more_addresses);
+  more_addresses_.resize(sources_.size());
   if (request.contains("clients")) {
     plan.clients = request["clients"].at("from").get<std::string>();
     plan.client_port = request["clients"].at("port").get<std::uint16_t>();
@@ -100,6 +102,7 @@ Result<Json> PacketService::drop(const Json& request) {
   if (auto repaired = repair_rules(); !repaired) return repaired.error();
   if (auto done = load_cut(dropped); !done) return done.error();
   dropping_ = dropped;
+  dropping_since_ = steady_now();
   was_cut_removed_ = was_cut_removed_ && !dropped.empty();
   return none();
 }
@@ -134,6 +137,24 @@ Result<void> PacketService::repair_rules() {
   return removed ? queue_->reload() : removed.error();
 }
 
+std::set<std::size_t> PacketService::sources_still_heard() const {
+  // Packets that had passed the rules' place may still have been in the kernel, and iptables may end a cut this much early.
+  constexpr Duration margin = std::chrono::milliseconds(500);
+  std::set<std::size_t> heard;
+  const Duration cut_for = steady_now() - dropping_since_;
+  const auto is_cut_port = [this](std::uint16_t port) { return ports_.empty() || ports_.contains({"tcp", port}); };
+  for (const OpenConnection& open : dropping_.sources.empty() ? std::vector<OpenConnection>() : open_connections()) {
+    if (open.silent_for + margin >= cut_for || !(is_cut_port(open.local_port) || is_cut_port(open.remote_port)))
+      continue;
+    for (const std::size_t source : dropping_.sources) {
+      if (open.remote_host == sources_[source] || std::ranges::count(more_addresses_[source], open.remote_host) > 0)
+        heard.insert(source);
+    }
+  }
+  const bool may_have_expired = cut_expiry_ && steady_now() + margin >= *cut_expiry_;
+  return may_have_expired ? std::set<std::size_t>() : heard;
+}
+
 Result<Json> PacketService::dropped() {
   if (!filter_) return Json{{"packets", 0}, {"rules", false}};
   if (auto repaired = repair_rules(); !repaired) return repaired.error();
@@ -143,6 +164,7 @@ Result<Json> PacketService::dropped() {
   if (!rules) return rules.error();
   reported_packets_ = uncounted_packets_ + packets.value();
   Json reply{{"packets", reported_packets_}, {"rules", rules.value()}, {"removed", was_cut_removed_}};
+  reply["heard"] = sources_still_heard();
   if (!queue_) return reply;
   const auto queued = queue_->has_rules();
   if (!queued) return queued.error();
