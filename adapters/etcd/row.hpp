@@ -37,6 +37,7 @@ inline constexpr live::TargetRow row{.facts = {.name = "etcd",
                                      .reach = make_endpoints_target,
                                      .check_replies = check_revisions,
                                      .counters = log_counters,
-                                     .with_known_bug = with_known_bug};
+                                     .with_known_bug = with_known_bug,
+                                     .wall_clock_note = "times neither Raft nor leases in etcd"};
 
 }  // namespace faultline::etcd

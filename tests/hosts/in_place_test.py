@@ -67,6 +67,25 @@ class InPlace(InService):
         self.on(1, 'test ! -e /home/admin/.faultline')
         self.expect_whole()
 
+    def test_a_skew_names_its_clock_and_the_option_slows_the_other(self):
+        self.start_etcd()
+
+        def gap_after(options):
+            result = self.expect_survival(f'--nemesis clock-skew --time-limit 1s {options}', ['clock'])
+            return next(goal.get('reason') for goal in result['tested'] if goal['name'] == 'the monotonic clock')
+
+        self.assertRegex(gap_after(''), 'only the wall clock .* times neither Raft nor leases .*--set nemesis.clock.clock=mono')
+        self.assertIsNone(gap_after('--set nemesis.clock.clock=mono'))
+        self.assertIn('"rate":0.2', self.read('runs/latest/history.jsonl'))
+        self.expect(self.command('--nemesis clock-skew --set nemesis.clock.clock=mono --dry-run'), 0, 'monotonic clock at 0.2 .*RISK: this skew')
+        self.expect_whole()
+
+    def test_the_plan_names_a_control_plane_beside_a_member(self):
+        self.start_etcd()
+        self.on(2, 'cp /bin/sleep /opt/kube-apiserver; systemd-run -q /opt/kube-apiserver infinity')
+        self.expect(self.command(f'{BOTH} --dry-run'), 0, 'RISK: a Kubernetes API server runs beside h2.* for 5 s, and at most 19 s')
+        self.assertEqual(self.said.count('API server'), 1)
+
     def test_serializable_reads_of_etcd_are_stale(self):
         self.use_tls()
         self.start_etcd()

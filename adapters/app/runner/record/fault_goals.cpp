@@ -327,6 +327,24 @@ std::vector<TestGoal> gaps_of_clock_faults(const FaultAttempts& made) {
   return goals;
 }
 
+// A process that reads a skewed wall clock need not time anything by it. Like others, this goal is also listed if it is met.
+std::optional<TestGoal> goal_of_monotonic_clock(const RunConfig& config, const FaultAttempts& made) {
+  const std::string_view note = config.system.row->wall_clock_note;
+  if (note.empty() && !config.deployment.hosts) return std::nullopt;
+  TestGoal goal{.area = TestGoal::Area::fault, .name = "the monotonic clock"};
+  for (const FaultAttempt& attempt : made.all) {
+    if (attempt.fault.kind != FaultKind::clock || !attempt.took_effect()) continue;
+    const Value& clock = attempt.fault.parameter("clock");
+    ++goal.attempts;
+    if (clock == Value("mono") || clock == Value("both")) ++goal.count;
+  }
+  if (goal.attempts == 0) return std::nullopt;
+  if (goal.count == 0)
+    goal.reason = fmt::format("only the wall clock was skewed{}{}; add --set nemesis.clock.clock=mono",
+                              note.empty() ? "" : ", which ", note);
+  return goal;
+}
+
 // A fault that blocks can stop the clients too, and then there are few operations, of which most succeeded.
 std::string why_few_answers(const History& history, const FaultAttempts& made, Duration time_limit) {
   constexpr std::size_t enough = 100;
@@ -364,6 +382,7 @@ FaultEvidence fault_evidence(const RunConfig& config, const History& history, co
   if (faults.schedule && !faults.schedule->decisions.empty()) evidence.goals.push_back(goal_of_schedule(faults, made));
   std::ranges::move(episode_goals(config, history), std::back_inserter(evidence.goals));
   std::ranges::move(gaps_of_clock_faults(made), std::back_inserter(evidence.goals));
+  if (const auto clock = goal_of_monotonic_clock(config, made)) evidence.goals.push_back(*clock);
   if (const auto actions = goal_of_scheduled_actions(faults, made)) evidence.goals.push_back(*actions);
   if (const auto leader = goal_of_leader(config, made)) evidence.goals.push_back(*leader);
   if (const auto writes = goal_of_writes(history, made)) evidence.goals.push_back(*writes);

@@ -35,6 +35,12 @@ bool forwards_ports(pid_t pid) {
   return std::ranges::any_of(forwarders, [&](std::string_view known) { return name.starts_with(known); });
 }
 
+// k3s has the API server within its own process.
+bool is_api_server(pid_t pid) {
+  const std::string name = program_name_of(pid);
+  return name == "kube-apiserver" || name == "k3s-server";
+}
+
 // The harness may know the host by an address that NAT translates, as in a cloud.
 Endpoint as_local_endpoint(const Endpoint& client) {
   if (own_addresses().contains(client.host)) return client;
@@ -72,6 +78,7 @@ Result<std::unique_ptr<Member>> Member::locate(Options options, Leftovers& journ
 MemberSurvey Member::survey() const {
   const pid_t pid = identity().pid;
   MemberSurvey seen{.pid = pid, .program = program_name_of(pid), .unit = unit(), .addresses = own_addresses()};
+  seen.has_control_plane = std::ranges::any_of(all_processes(), is_api_server);
   seen.bound_units = units_bound_to(unit());
   const std::vector<SocketEntry> sockets = sockets_of(find());
   for (const SocketEntry& socket : sockets) {

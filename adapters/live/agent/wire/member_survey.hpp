@@ -18,7 +18,9 @@ struct MemberSurvey {
   // Its TCP connections to others, each with the address that it leaves from.
   std::set<std::pair<std::string, Socket>> outgoing;
   std::vector<std::string> bound_units;  // systemd would stop them if it died
+  bool has_control_plane = false;        // A Kubernetes API server runs on the host.
 };
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(MemberSurvey, pid, program, unit, addresses, tcp, udp, outgoing, bound_units)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(MemberSurvey, pid, program, unit, addresses, tcp, udp, outgoing, bound_units,
+                                   has_control_plane)
 
 }  // namespace faultline::live::agent

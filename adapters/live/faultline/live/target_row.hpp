@@ -71,6 +71,8 @@ struct TargetRow {
   // Returns the sentence of the finding, which names the known bug that it matches, if there is one. `versions` is the
   // target's entry under its own name in Target::describe().
   std::string (*with_known_bug)(const Symptom& symptom, std::string_view versions) = nullptr;
+  // What a skew of the wall clock cannot reach in it, as in "times neither Raft nor leases". Empty if that is not known.
+  std::string_view wall_clock_note = {};
 };
 
 }  // namespace faultline::live

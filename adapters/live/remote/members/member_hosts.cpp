@@ -240,7 +240,7 @@ class ReachedHosts final : public MemberHosts {
     if (!needs_firewall()) node.hello.erase("filter");
     const InventoryNode& entry = node.link.node();
     hosts_.push_back({entry.name, entry.ssh.to_string(), entry.sudo, survey.pid, escape_controls(survey.program),
-                      escape_controls(survey.unit), links.addresses, links.ports});
+                      escape_controls(survey.unit), links.addresses, links.ports, survey.has_control_plane});
   }
 
   Result<void> check_abilities(const RemoteNode& node, const agent::MemberSurvey& survey) const {

@@ -18,6 +18,7 @@ std::string sampled_fault_text(const FaultConfig& faults, const std::string& gro
   if (group == "pause") return "freeze it with SIGSTOP";
   if (group == "packet") return "delay, lose, duplicate or reorder the packets to and from its peers";
   if (group == "kill") return "kill it with SIGKILL, and start it again";
+  if (slows_monotonic_clock(faults)) return fmt::format("run its monotonic clock at {} of its rate", slowed_rate);
   if (faults.clock_skew) return "set its wall clock back or forward by " + to_text(*faults.clock_skew);
   return "set its wall clock back by up to " + to_text(largest_default_step);
 }
@@ -71,7 +72,8 @@ std::string fault_plan(const RunConfig& config) {
     lines.emplace_back(
         "RISK: a client that stays with a faulty member cannot renew its lease. A short lease may expire, with its "
         "keys.");
-  if (faults.clock_skew || (faults.schedule && std::ranges::any_of(faults.schedule->decisions, is_risky_skew)))
+  if (faults.clock_skew || slows_monotonic_clock(faults) ||
+      (faults.schedule && std::ranges::any_of(faults.schedule->decisions, is_risky_skew)))
     lines.emplace_back("RISK: this skew, or its end, can expire your application's leases and so delete its keys.");
   if (config.deployment.allows_quorum_loss)
     lines.emplace_back("RISK: the cluster may lose its quorum (--allow-quorum-loss).");
@@ -92,6 +94,13 @@ std::string host_table(const std::vector<live::remote::MemberHost>& hosts,
                                 host.uses_sudo ? ", sudo" : "", host.pid, host.unit.empty() ? host.program : host.unit,
                                 fmt::join(host.peer_addresses, ","), fmt::join(host.peer_ports, ","),
                                 leads ? "  leader" : ""));
+  }
+  for (const live::remote::MemberHost& host : hosts) {
+    if (host.has_control_plane)
+      lines.push_back(
+          fmt::format("RISK: a Kubernetes API server runs beside {}. If it uses only that member, a fault there "
+                      "can make the host's controller manager and scheduler lose their leases and exit.",
+                      host.member));
   }
   return join(lines, "\n");
 }

@@ -77,6 +77,8 @@ Value clock_step(const FaultConfig& faults, Rng& rng) {
 
 // All parameters but the victim.
 std::vector<Value::Entry> sample_parameters(const FaultConfig& faults, const std::string& group, Rng& rng) {
+  if (group == "clock" && slows_monotonic_clock(faults))
+    return {{"clock", "mono"}, {"change", "rate"}, {"rate", slowed_rate}};
   if (group == "clock") return {{"clock", "wall"}, {"change", "jump"}, {"by", clock_step(faults, rng)}};
   if (group != "packet") return {};
   const Value drawn = find_package(group).value()->draw({}, rng).parameters;
@@ -163,6 +165,11 @@ Nodes untouched_voters(const FaultRound& round, const Nodes& voters) {
 
 }  // namespace
 
+bool slows_monotonic_clock(const FaultConfig& faults) {
+  const auto clock = faults.pinned.find({"clock", "clock"});
+  return clock != faults.pinned.end() && clock->second == "mono";
+}
+
 Result<void> check_faults_in_place(const RunConfig& config) {
   const FaultConfig& faults = config.faults;
   if (faults.has_episodes())
@@ -171,8 +178,10 @@ Result<void> check_faults_in_place(const RunConfig& config) {
   for (const std::string& group : faults.packages) {
     if (auto allowed = check_group_in_place(group); !allowed) return allowed;
   }
-  if (!faults.schedule && !faults.pinned.empty()) {
-    const auto& [group, parameter] = faults.pinned.begin()->first;
+  for (const auto& [setting, value] : faults.pinned) {
+    const auto& [group, parameter] = setting;
+    const bool chooses_clock = group == "clock" && parameter == "clock" && value != "both";
+    if (faults.schedule || chooses_clock) continue;
     return Error::bad_input(fmt::format("nemesis.{}.{} cannot be used with --endpoints", group, parameter),
                             "write the faults into a --schedule");
   }

@@ -22,6 +22,10 @@ struct FaultRound {
 // Without --clock-skew, the wall clock only steps back, and by no more than this.
 inline constexpr Duration largest_default_step = std::chrono::seconds(10);
 
+// With `nemesis.clock.clock=mono`, the monotonic clock runs at this rate instead, and steps forward when the fault ends.
+inline constexpr double slowed_rate = 0.2;
+bool slows_monotonic_clock(const FaultConfig& faults);
+
 // Bad input: a fault that could damage data, or that could not be undone.
 Result<void> check_faults_in_place(const RunConfig& config);
 

@@ -27,6 +27,7 @@ struct MemberHost {
   std::string program, unit;
   std::set<std::string> peer_addresses;
   std::set<std::uint16_t> peer_ports;
+  bool has_control_plane = false;  // A Kubernetes API server runs on it.
 };
 
 class MemberHosts {
