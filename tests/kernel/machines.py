@@ -30,7 +30,8 @@ MACHINES = {
     'x86-64': Machine('amd64', 'bookworm', 'linux-image-cloud-amd64', 'max'),
     'x86-64-newest': Machine('amd64', 'sid', 'linux-image-cloud-amd64', 'max'),
     'x86-64-short-entries': Machine('amd64', 'bookworm', 'linux-image-cloud-amd64', 'max', has_short_entries=True),
-    'arm64': Machine('arm64', 'trixie', 'linux-image-cloud-arm64', 'neoverse-n1'),
+    # Debian 12's etcd does not find the clock in the vDSO of Debian 13's kernel, which has only a GNU hash table.
+    'arm64': Machine('arm64', 'bookworm', 'linux-image-cloud-arm64', 'neoverse-n1'),
     'arm64-16k': Machine('arm64', 'trixie', 'linux-image-arm64-16k', 'neoverse-n1'),
     # This processor has SVE, BTI and pointer authentication. With the default algorithm for that, emulation is many times slower.
     'arm64-short-entries': Machine('arm64', 'bookworm', 'linux-image-cloud-arm64', 'max,pauth-impdef=on,sve-max-vq=2', has_short_entries=True),

@@ -74,8 +74,7 @@ class Machines(unittest.TestCase):
         self.boot('arm64-16k', "live_disk_test --gtest_brief=1 --gtest_filter='-*EveryCrashImage*:DiskRedis.*'")
 
     def test_a_running_etcd_on_arm64_is_skewed_in_place_and_restored(self):
-        # Debian 12's etcd does not find the clock in the vDSO of Linux 6.12, which has only a GNU hash table.
-        self.boot('arm64-short-entries', f'in-place --time-limit 30s --set nemesis.clock.interval=15s {PATIENCE.replace("20/s", "5/s")}')
+        self.boot('arm64', f'in-place --time-limit 30s --set nemesis.clock.interval=15s {PATIENCE.replace("20/s", "5/s")}')
         during, afterwards = (int(lag) for lag in re.findall(r'^lag .*: (-?\d+) s$', self.console, re.MULTILINE))
         self.assertGreater(during, 0)
         self.assertLessEqual(afterwards, 0)
