@@ -85,6 +85,7 @@ class InPlace(InService):
         self.on(2, 'cp /bin/sleep /opt/kube-apiserver; systemd-run -q /opt/kube-apiserver infinity')
         self.expect(self.command(f'{BOTH} --dry-run'), 0, 'RISK: a Kubernetes API server runs beside h2.* for 5 s, and at most 19 s')
         self.assertEqual(self.said.count('API server'), 1)
+        self.expect(self.command(f'{BOTH} --set nemesis.partition.interval=40s --dry-run'), 0, 'for 5 s, and at most 42 s: set its wall clock')
 
     def test_serializable_reads_of_etcd_are_stale(self):
         self.use_tls()

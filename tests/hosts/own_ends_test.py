@@ -70,8 +70,7 @@ class OwnEnds(InService):
         self.expect_whole()
 
     def test_an_agent_that_is_held_up_ends_the_run_without_a_pass(self):
-        schedule = self.schedule((0, 600, CUT), (8, 1, SKEW))
-        run = self.run_until(self.command(f'--yes {schedule}'), '"f":"start-', 2)
+        run = self.amid(CUT)
         self.on(1, 'pkill -STOP faultline-agent; sleep 3; pkill -CONT faultline-agent')
         self.expect_end(run, 2, 'its agent on h1 was held up during a fault')
         self.expect_whole()

@@ -31,8 +31,16 @@ bool is_risky_skew(const Decision& decision) {
   return skew->mono || !steps_back || -skew->by > largest_default_step;
 }
 
-std::string length_text(const RunConfig& config, Duration usual) {
-  return fmt::format("for {}, and at most {}", to_text(usual), to_text(longest_fault_time(config, usual)));
+std::string length_text(const RunConfig& config, Duration usual, Duration longest_planned) {
+  return fmt::format("for {}, and at most {}", to_text(usual), to_text(longest_fault_time(config, longest_planned)));
+}
+
+// A skew that comes together with a partition lasts as long as that.
+std::string length_of_group(const RunConfig& config, const std::string& group) {
+  const Duration usual = usual_fault_time(config.faults, group);
+  const bool joins_partition = group == "clock" && config.faults.has("partition");
+  return length_text(config, usual,
+                     joins_partition ? std::max(usual, usual_fault_time(config.faults, "partition")) : usual);
 }
 
 std::vector<std::string> fault_lines(const RunConfig& config) {
@@ -41,17 +49,18 @@ std::vector<std::string> fault_lines(const RunConfig& config) {
   std::vector<std::string> lines;
   if (faults.schedule) {
     lines.push_back(fmt::format("Faultline will inject these faults into {}, over SSH:", cluster));
-    for (const Decision& decision : faults.schedule->decisions)
+    for (const Decision& decision : faults.schedule->decisions) {
+      const Duration lasts = decision.lasts.value_or(Duration());
       lines.push_back(fmt::format("  at {:g} s, {}: {}",
                                   std::chrono::duration<double>(std::get<Duration>(decision.when)).count(),
-                                  length_text(config, decision.lasts.value_or(Duration())), sentence(decision.fault)));
+                                  length_text(config, lasts, lasts), sentence(decision.fault)));
+    }
     return lines;
   }
   lines.push_back(fmt::format(
       "For {}, Faultline will do this to one member of {} at a time, over SSH:", to_text(config.time_limit), cluster));
   for (const std::string& group : faults.packages)
-    lines.push_back(fmt::format("  {}: {}", length_text(config, usual_fault_time(faults, group)),
-                                sampled_fault_text(faults, group)));
+    lines.push_back(fmt::format("  {}: {}", length_of_group(config, group), sampled_fault_text(faults, group)));
   if (faults.packages != std::vector<std::string>{"clock"})
     lines.push_back(fmt::format(
         "Your clients will see elections, and errors from that member. The others get up to {} to take over.",

@@ -61,7 +61,8 @@ void Injector::note_lapse(const Nodes& members) {
 
 bool Injector::hold_until(const std::function<bool()>& is_over) {
   const auto must_end = [this] {
-    if (is_awaiting_majority_ && since_allowed_.elapsed() >= std::chrono::milliseconds(250)) note_lapse(allow_faults());
+    // That extends a fault while the majority is awaited, and always shows whether one has ended early.
+    if (!in_force_.empty() && since_allowed_.elapsed() >= std::chrono::milliseconds(250)) note_lapse(allow_faults());
     if (!why_ended_early_) why_ended_early_ = reason_to_heal();
     return why_ended_early_ || hooks_.is_ending();
   };
