@@ -4,6 +4,8 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include <sys/resource.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -80,6 +82,15 @@ asio::awaitable<void> GatedConnection::delay_end(bool forth) {
   if (direction.earliest_end <= std::chrono::steady_clock::now()) co_return;
   direction.timer.expires_at(direction.earliest_end);
   co_await direction.timer.async_wait(asio::as_tuple(asio::use_awaitable));
+}
+
+std::size_t affordable_connections() {
+  constexpr rlim_t wanted = 4 * Gate::most_waiting;
+  rlimit limit{};
+  ::getrlimit(RLIMIT_NOFILE, &limit);
+  const rlimit raised{.rlim_cur = std::min(wanted, limit.rlim_max), .rlim_max = limit.rlim_max};
+  if (limit.rlim_cur < wanted && ::setrlimit(RLIMIT_NOFILE, &raised) == 0) limit = raised;
+  return std::min(wanted, limit.rlim_cur) / 4;
 }
 
 }  // namespace faultline::live

@@ -55,4 +55,7 @@ class GatedConnection {
   bool last_went_forth_ = false;
 };
 
+// How many connections may use up half of this process's descriptors. The usual limit of 1024 is raised first.
+std::size_t affordable_connections();
+
 }  // namespace faultline::live

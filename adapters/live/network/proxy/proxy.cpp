@@ -47,16 +47,6 @@ constexpr std::uint32_t client_network = (127U << 24U) | (64U << 16U);
 constexpr std::uint32_t client_bits = 22;
 constexpr std::size_t most_connections_of_a_link = 256;  // behind the suite's gate
 
-// How many connections may use up half of this process's descriptors. The usual limit of 1024 is raised first.
-std::size_t affordable_connections() {
-  constexpr rlim_t wanted = 4 * Gate::most_waiting;
-  rlimit limit{};
-  ::getrlimit(RLIMIT_NOFILE, &limit);
-  const rlimit raised{.rlim_cur = std::min(wanted, limit.rlim_max), .rlim_max = limit.rlim_max};
-  if (limit.rlim_cur < wanted && ::setrlimit(RLIMIT_NOFILE, &raised) == 0) limit = raised;
-  return std::min(wanted, limit.rlim_cur) / 4;
-}
-
 // One thread stands in for the whole network, and competes with several for each node. Only root may prefer it.
 void prefer_this_thread() {
   const auto thread = static_cast<id_t>(::gettid());
@@ -208,18 +198,7 @@ void Proxy::Core::open_streams(Connection& connection) {
 }
 
 std::optional<std::size_t> Proxy::Core::owner(std::uint64_t inode) const {
-  for (std::size_t node = 0; node < processes.size(); ++node) {
-    if (processes[node] > 0 && owns_socket(processes[node], inode)) return node;
-  }
-  for (std::size_t node = 0; node < processes.size(); ++node) {
-    if (processes[node] <= 0) continue;
-    // A child may have a session of its own, as those of PostgreSQL do.
-    for (const auto members_of : {group_members, family_of}) {
-      for (const pid_t member : members_of(processes[node])) {
-        if (owns_socket(member, inode)) return node;
-      }
-    }
-  }
+  if (const auto node = daemon_that_owns(processes, inode)) return node;
   for (const pid_t command : processes_with_environment(command_variable + ("=" + std::to_string(::getpid())))) {
     if (owns_socket(command, inode)) return targets.size() + (1U << client_bits);  // a client that no cut names
   }

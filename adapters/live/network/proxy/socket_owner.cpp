@@ -146,4 +146,20 @@ bool owns_socket(pid_t pid, std::uint64_t inode) {
   return false;
 }
 
+std::optional<std::size_t> daemon_that_owns(const std::vector<pid_t>& daemons, std::uint64_t inode) {
+  for (std::size_t index = 0; index < daemons.size(); ++index) {
+    if (daemons[index] > 0 && owns_socket(daemons[index], inode)) return index;
+  }
+  for (std::size_t index = 0; index < daemons.size(); ++index) {
+    if (daemons[index] <= 0) continue;
+    // A child may have a session of its own, as those of PostgreSQL do.
+    for (const auto members_of : {group_members, family_of}) {
+      for (const pid_t member : members_of(daemons[index])) {
+        if (owns_socket(member, inode)) return index;
+      }
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace faultline::live

@@ -43,4 +43,7 @@ std::vector<LoopbackSocket> sockets_at(const std::vector<std::uint16_t>& ports);
 // Whether one of the process's descriptors is that socket. Needs to be of the same user.
 bool owns_socket(pid_t pid, std::uint64_t inode);
 
+// The index of the daemon that owns the socket, itself or through its process group or a descendant. Pids below 1 are skipped.
+std::optional<std::size_t> daemon_that_owns(const std::vector<pid_t>& daemons, std::uint64_t inode);
+
 }  // namespace faultline::live
