@@ -36,8 +36,8 @@ jobs:
       - if: matrix.parts == 'arm64'
         name: Check that the archive has the agent for x86-64 hosts, and that this runs
         run: |
-          tar -xzf dist/faultline-linux-arm64.tar.gz -C /tmp faultline/bin/faultline-agent-amd64
-          /tmp/faultline/bin/faultline-agent-amd64 checksum LICENSE
+          tar -xzf dist/faultline-linux-arm64.tar.gz -C "$RUNNER_TEMP" faultline/bin/faultline-agent-amd64
+          "$RUNNER_TEMP/faultline/bin/faultline-agent-amd64" checksum LICENSE
       - uses: actions/upload-artifact@v6
         with:
           name: archive-${{ matrix.parts }}
