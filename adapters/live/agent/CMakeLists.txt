@@ -9,7 +9,7 @@ file(GLOB_RECURSE disk_sources CONFIGURE_DEPENDS ${root}/adapters/live/disk/*.cp
 set(live_sources leftovers/end_processes leftovers/leftovers leftovers/leftovers_heal
     local/cpu_pressure local/daemon local/file_rot leftovers/mounts leftovers/namespaces local/node_clock local/ports local/procfs local/programs secrets/secrets leftovers/signals local/spawn
     network/cutter network/frame_tap network/lane network/sounding
-    partition/nft_socket partition/packet_filter network/packets/packet_queue network/packets/queue_socket)
+    partition/nft_socket partition/open_connections partition/packet_filter network/packets/packet_queue network/packets/queue_socket)
 list(TRANSFORM live_sources PREPEND ${root}/adapters/live/)
 list(TRANSFORM live_sources APPEND .cpp)
 set(framer_sources ${root}/adapters/raft/control/peer_framer.cpp ${root}/adapters/raft/control/agent/framers.cpp)

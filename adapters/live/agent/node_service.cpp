@@ -127,13 +127,10 @@ Result<Json> NodeService::dispatch(const std::string& what, const Json& request)
 
 Result<Json> NodeService::hello() {
   Json reply{{"boot_id", boot_id()}, {"uid", ::getuid()}};
-  const auto tool = choose_filter_tool();
-  if (!tool) {
-    reply["filter_error"] = tool.error().to_string();
-  } else if (::geteuid() != 0) {
+  if (::geteuid() != 0) {
     reply["filter_error"] = "firewall rules need root; log in as root, or set sudo = true";
   } else {
-    reply["filter"] = to_string(tool.value());
+    reply["filter"] = to_string(filter_tool_of_node());
   }
   if (const auto queues = queues_work(); !queues) reply["queue_error"] = queues.error().to_string();
   const auto disks = disk_faults_work();

@@ -92,4 +92,15 @@ Error partition_leaks(const std::vector<std::string>& crossed) {
                             "install nftables for IPv6, and give each node the address that its packets come from");
 }
 
+std::string partition_unfelt(const std::vector<std::string>& links) {
+  return fmt::format(
+      "data still arrived on open connections ({}), so another firewall rule may come before ours; install nft on "
+      "the hosts",
+      fmt::join(links, ", "));
+}
+
+std::string partition_unconfirmed(const std::string& node, const std::string& reason) {
+  return fmt::format("it is not known whether the open connections of {} fell silent: {}", node, reason);
+}
+
 }  // namespace faultline::live

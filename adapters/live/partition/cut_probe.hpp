@@ -1,5 +1,5 @@
-// The probe of a partition between network namespaces: datagrams that must not arrive. Also the error that all back ends
-// report when a probe crosses a partition.
+// The probe of a partition between network namespaces: datagrams that must not arrive. Also what all back ends report
+// when a partition does not hold.
 #pragma once
 
 #include <cstdint>
@@ -33,5 +33,8 @@ Result<CutProbe> probe_pairs(const std::vector<ProbedNode>& nodes,
                              const std::set<std::pair<std::size_t, std::size_t>>& pairs);
 
 Error partition_leaks(const std::vector<std::string>& crossed);
+// These are for Network::find_bypass(). `links`: "n1->n2".
+std::string partition_unfelt(const std::vector<std::string>& links);
+std::string partition_unconfirmed(const std::string& node, const std::string& reason);
 
 }  // namespace faultline::live

@@ -198,6 +198,19 @@ Result<std::int64_t> FilteredNetwork::probe_cut(const Grudge& grudge) {
   return probe.value().pairs;
 }
 
+std::optional<std::string> FilteredNetwork::find_bypass(const Grudge& grudge) {
+  std::vector<std::string> unbroken;
+  for (const auto& [deaf, sources] : grudge) {
+    const auto heard = filters_[index_of(deaf)].sources_still_heard(queue_ != nullptr);
+    if (!heard) return partition_unconfirmed(deaf, heard.error().to_string());
+    for (const std::size_t source : heard.value()) {
+      if (sources.contains(options_.nodes[source])) unbroken.push_back(options_.nodes[source] + "->" + deaf);
+    }
+  }
+  if (unbroken.empty()) return std::nullopt;
+  return partition_unfelt(unbroken);
+}
+
 Result<void> FilteredNetwork::cut_clients(const ClientCuts& cuts) {
   for (std::size_t i = 0; i < options_.nodes.size(); ++i) {
     wanted_[i].clients.clear();

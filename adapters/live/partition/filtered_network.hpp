@@ -19,6 +19,7 @@ class FilteredNetwork : public Network {
   [[nodiscard]] const std::vector<NodeName>& nodes() const override { return options_.nodes; }
   Result<void> apply(const Grudge& grudge) override;
   Result<std::int64_t> probe_cut(const Grudge& grudge) override;
+  std::optional<std::string> find_bypass(const Grudge& grudge) override;
   Result<void> shape(const Traffic& traffic) override;
   [[nodiscard]] Result<void> can_shape(const PacketRules& rules) const override;
   Result<void> cut_clients(const ClientCuts& cuts) override;

@@ -1,5 +1,9 @@
 #include "packet_filter.hpp"
 
+#include <netinet/in.h>
+
+#include <linux/netfilter.h>
+
 #include <algorithm>
 #include <cctype>
 #include <sstream>
@@ -8,15 +12,13 @@
 
 #include "history/base/phrases.hpp"
 #include "local/spawn.hpp"
+#include "open_connections.hpp"
 
 namespace faultline::live {
 namespace {
 
+constexpr const char* others_counter = "from_others";
 std::string counter_name(std::size_t source) { return "from_" + std::to_string(source); }
-
-std::string ip_family(const FilterSpec& plan) {
-  return !plan.sources.empty() && plan.sources[0].find(':') != std::string::npos ? "ip6" : "ip";
-}
 
 std::vector<std::string> addresses_of_source(const FilterSpec& plan, std::size_t source) {
   std::vector<std::string> addresses{plan.sources[source]};
@@ -25,27 +27,43 @@ std::vector<std::string> addresses_of_source(const FilterSpec& plan, std::size_t
   return addresses;
 }
 
-std::string table_family(const FilterSpec& plan) {
+bool is_ipv6(const std::string& address) { return address.find(':') != std::string::npos; }
+
+NftTable nft_table(const FilterSpec& plan) {
   const auto has_some = [](const auto& addresses) { return !addresses.empty(); };
-  return plan.expires || std::ranges::any_of(plan.more_addresses, has_some) ? "inet" : ip_family(plan);
+  if (plan.expires || std::ranges::any_of(plan.more_addresses, has_some)) return {plan.name, NFPROTO_INET};
+  return {plan.name, !plan.sources.empty() && is_ipv6(plan.sources[0]) ? NFPROTO_IPV6 : NFPROTO_IPV4};
 }
 
-std::vector<std::string> source_matches(const FilterSpec& plan, std::size_t source, FilterTool tool) {
-  std::vector<std::string> matches;
-  for (const std::string& address : addresses_of_source(plan, source)) {
-    const bool is_ipv6 = address.find(':') != std::string::npos;
-    if (tool == FilterTool::nft) matches.push_back((is_ipv6 ? " ip6 saddr " : " ip saddr ") + address);
-    if (tool == FilterTool::iptables && !is_ipv6) matches.push_back(" -s " + address);
+std::vector<NftRule> nft_rules(const FilterSpec& plan, const Dropped& dropped) {
+  std::vector<NftRule> rules;
+  if (dropped.empty()) return rules;
+  if (plan.expires) rules.push_back({.is_expired = true});
+  const NftRule::Ports client_port{plan.client_port, plan.client_port};
+  for (const auto& [first, last] : dropped.clients) {
+    NftRule request{.protocol = IPPROTO_TCP, .counter = others_counter}, reply = request;
+    reply.is_output = true;
+    request.source = reply.destination = plan.clients;
+    request.source_ports = reply.destination_ports = {first, last};
+    request.destination_ports = reply.source_ports = client_port;
+    rules.insert(rules.end(), {request, reply});
   }
-  return matches;
-}
-
-// The rules of nft_rules(), for a table without ports, clients' connections and IPv6.
-std::vector<NftSocket::Rule> address_rules(const FilterSpec& plan, const Dropped& dropped) {
-  std::vector<NftSocket::Rule> rules;
-  if (!dropped.empty() && !plan.harness.empty()) rules.push_back({plan.harness, ""});
-  for (const std::size_t source : dropped.sources) rules.push_back({plan.sources[source], counter_name(source)});
-  for (const std::string& address : dropped.others) rules.push_back({address, "from_others"});
+  if (!plan.harness.empty()) rules.push_back({.source = plan.harness});
+  // Neighbour discovery passes, as ARP does, so that a one-way cut stays one-way.
+  if (nft_table(plan).family == NFPROTO_INET) rules.push_back({.is_neighbour_discovery = true});
+  for (const std::size_t source : dropped.sources) {
+    for (const std::string& address : addresses_of_source(plan, source)) {
+      const NftRule all{.source = address, .counter = counter_name(source)};
+      if (plan.ports.empty()) rules.push_back(all);
+      for (const auto& [protocol, port] : plan.ports) {
+        NftRule from = all, to = all;
+        from.protocol = to.protocol = protocol == "tcp" ? IPPROTO_TCP : IPPROTO_UDP;
+        from.source_ports = to.destination_ports = {port, port};
+        rules.insert(rules.end(), {from, to});
+      }
+    }
+  }
+  for (const std::string& address : dropped.others) rules.push_back({.source = address, .counter = others_counter});
   return rules;
 }
 
@@ -81,52 +99,12 @@ std::string with_its_table(const std::string& tool) {
 }
 
 Result<FilterTool> choose_filter_tool() {
-  if (find_program("nft").ok()) return FilterTool::nft;
+  if (find_program("nft").ok() && NftSocket::is_offered()) return FilterTool::nft;
   if (find_program("iptables-restore").ok() && find_program("iptables-save").ok()) return FilterTool::iptables;
   return Error::environment("neither nft nor iptables is installed", "apt install nftables");
 }
 
 const char* to_string(FilterTool tool) { return tool == FilterTool::nft ? "nft" : "iptables"; }
-
-std::string nft_setup(const FilterSpec& plan) {
-  std::string text = "table " + table_family(plan) + " " + plan.name + " {\n";
-  for (std::size_t i = 0; i < plan.sources.size(); ++i) text += "  counter " + counter_name(i) + " { }\n";
-  text += "  counter from_others { }\n";
-  if (plan.expires) text += "  set in_force { type nf_proto; flags timeout; }\n";
-  text += "  chain input { type filter hook input priority -300; policy accept; }\n";
-  if (!plan.clients.empty()) text += "  chain output { type filter hook output priority -300; policy accept; }\n";
-  return text + "}\n";
-}
-
-std::string nft_rules(const FilterSpec& plan, const Dropped& dropped) {
-  const std::string chain = table_family(plan) + " " + plan.name + " input";
-  const std::string output = table_family(plan) + " " + plan.name + " output";
-  std::string text = "flush chain " + chain + "\n";
-  if (!plan.clients.empty()) text += "flush chain " + output + "\n";
-  if (dropped.empty()) return text;
-  if (plan.expires) text += "add rule " + chain + " meta nfproto != @in_force accept\n";
-  const std::string port = std::to_string(plan.client_port);
-  for (const auto& [first, last] : dropped.clients) {
-    const std::string range = std::to_string(first) + "-" + std::to_string(last);
-    text += "add rule " + chain + " ip saddr " + plan.clients + " tcp sport " + range + " tcp dport " + port +
-            " counter name \"from_others\" drop\n";
-    text += "add rule " + output + " ip daddr " + plan.clients + " tcp sport " + port + " tcp dport " + range +
-            " counter name \"from_others\" drop\n";
-  }
-  if (!plan.harness.empty()) text += "add rule " + chain + " ip saddr " + plan.harness + " accept\n";
-  // Neighbour discovery passes, as ARP does, so that a one-way cut stays one-way.
-  if (table_family(plan) == "inet")
-    text += "add rule " + chain + " icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept\n";
-  for (const auto i : dropped.sources) {
-    for (const std::string& source : source_matches(plan, i, FilterTool::nft)) {
-      for (const std::string& match : port_matches(plan.ports, FilterTool::nft))
-        text += "add rule " + chain + source + match + " counter name \"" + counter_name(i) + "\" drop\n";
-    }
-  }
-  for (const auto& address : dropped.others)
-    text += "add rule " + chain + " ip saddr " + address + " counter name \"from_others\" drop\n";
-  return text;
-}
 
 std::string iptables_setup(const FilterSpec& plan) {
   std::string text = "*filter\n:" + plan.name + " - [0:0]\n-I INPUT 1 -j " + plan.name + "\n";
@@ -151,21 +129,14 @@ std::string iptables_rules(const FilterSpec& plan, const Dropped& dropped) {
   }
   if (!dropped.empty() && !plan.harness.empty()) text += "-A " + plan.name + " -s " + plan.harness + " -j ACCEPT\n";
   for (const auto i : dropped.sources) {
-    for (const std::string& source : source_matches(plan, i, FilterTool::iptables)) {
+    for (const std::string& address : addresses_of_source(plan, i)) {
+      if (is_ipv6(address)) continue;
       for (const std::string& match : port_matches(plan.ports, FilterTool::iptables))
-        text += "-A " + plan.name + source + match + " -j DROP\n";
+        text += "-A " + plan.name + " -s " + address + match + " -j DROP\n";
     }
   }
   for (const auto& address : dropped.others) text += "-A " + plan.name + " -s " + address + " -j DROP\n";
   return text + "COMMIT\n";
-}
-
-// The set has the protocols whose packets the rules apply to, and the kernel removes them when their time is up.
-std::string nft_expiry(const FilterSpec& plan, Duration time) {
-  const auto milliseconds = std::max<std::int64_t>(time / std::chrono::milliseconds(1), 1);  // 0 would mean never
-  return fmt::format(
-      "flush set {0} {1} in_force\nadd element {0} {1} in_force {{ ipv4 timeout {2}ms, ipv6 timeout {2}ms }}\n",
-      table_family(plan), plan.name, milliseconds);
 }
 
 std::string iptables_expiry(const FilterSpec& plan, std::chrono::system_clock::time_point end) {
@@ -175,16 +146,6 @@ std::string iptables_expiry(const FilterSpec& plan, std::chrono::system_clock::t
 }
 
 std::string output_name(const std::string& name) { return name + "_o"; }
-
-std::int64_t nft_packets(const std::string& listing) {
-  std::istringstream words(listing);
-  std::int64_t sum = 0;
-  for (std::string word; words >> word;) {
-    std::int64_t n = 0;
-    if (word == "packets" && words >> n) sum += n;
-  }
-  return sum;
-}
 
 std::int64_t iptables_packets(const std::string& listing, const std::string& name) {
   std::istringstream lines(listing);
@@ -199,18 +160,20 @@ std::int64_t iptables_packets(const std::string& listing, const std::string& nam
   return sum;
 }
 
-Result<bool> remove_filter(const std::string& tool, const std::string& name) {
-  if (tool == to_string(FilterTool::nft)) {
-    auto tables = run_checked({"nft", "list", "tables"}, "", "");
-    if (!tables) return tables.error();
-    for (const std::string family : {"ip", "ip6", "inet"}) {
-      const std::string table = "table " + family + " " + name + "\n";
-      if (tables.value().find(table) == std::string::npos) continue;
-      auto removed = run_checked({"nft", "-f", "-"}, "delete " + table, "");
-      return removed ? Result<bool>(true) : removed.error();
-    }
-    return false;
+Result<bool> remove_nft_tables(const std::function<bool(const std::string&)>& is_wanted) {
+  const auto socket = NftSocket::open("");
+  auto tables = socket ? socket.value().tables() : socket.error();
+  if (!tables) return tables.error();
+  std::erase_if(tables.value(), [&](const NftTable& table) { return !is_wanted(table.name); });
+  for (const NftTable& table : tables.value()) {
+    if (auto removed = socket.value().remove(table); !removed) return removed.error();
   }
+  return !tables.value().empty();
+}
+
+Result<bool> remove_filter(const std::string& tool, const std::string& name) {
+  if (tool == to_string(FilterTool::nft))
+    return remove_nft_tables([&](const std::string& table) { return table == name; });
   const std::string table = table_of(tool);
   auto rules = run_checked({"iptables-save", "-t", table}, "", "");
   if (!rules) return rules.error();
@@ -232,48 +195,71 @@ PacketFilter::PacketFilter(FilterTool tool, FilterSpec plan, std::string name_sp
     : tool_(tool), plan_(std::move(plan)), name_space_(std::move(name_space)) {}
 
 Result<void> PacketFilter::load(const std::string& batch) const {
-  const auto loaded = tool_ == FilterTool::nft
-                          ? run_checked({"nft", "-f", "-"}, batch, name_space_)
-                          : run_checked({"iptables-restore", "--noflush", "-w", "5"}, batch, name_space_);
+  const auto loaded = run_checked({"iptables-restore", "--noflush", "-w", "5"}, batch, name_space_);
   return loaded ? Result<void>() : loaded.error();
 }
 
-Result<void> PacketFilter::set_up() {
-  if (auto loaded = load(tool_ == FilterTool::nft ? nft_setup(plan_) : iptables_setup(plan_)); !loaded) return loaded;
-  // That shows at once whether this kernel can end rules by itself.
-  if (plan_.expires) return expire_in(Duration::zero());
-  if (tool_ != FilterTool::nft || table_family(plan_) != "ip" || !plan_.ports.empty() || !plan_.clients.empty())
-    return {};
-  auto opened = NftSocket::open(name_space_, plan_.name);
+Result<void> PacketFilter::create_nft_table() {
+  auto opened = NftSocket::open(name_space_);
   if (!opened) return opened.error();
-  socket_ = std::move(opened).value();  // without one, `nft` does its work, more slowly
-  return {};
+  socket_ = std::move(opened).value();
+  NftSocket::Contents contents{.has_output = !plan_.clients.empty(), .expires = plan_.expires};
+  for (std::size_t source = 0; source < plan_.sources.size(); ++source)
+    contents.counters.push_back(counter_name(source));
+  contents.counters.emplace_back(others_counter);
+  return socket_.create(nft_table(plan_), contents);
+}
+
+Result<void> PacketFilter::set_up() {
+  if (auto made = tool_ == FilterTool::nft ? create_nft_table() : load(iptables_setup(plan_)); !made) return made;
+  // That shows at once whether this kernel can end rules by itself.
+  return plan_.expires ? expire_in(Duration::zero()) : Result<void>();
 }
 
 Result<void> PacketFilter::drop(const Dropped& dropped) {
   FL_ASSERT(dropped.clients.empty() || !plan_.clients.empty());
-  if (socket_) return socket_->replace_rules(address_rules(plan_, dropped));
-  if (tool_ == FilterTool::nft) return load(nft_rules(plan_, dropped));
-  auto before = dropped_packets();
-  if (!before) return before.error();
-  if (auto loaded = load(iptables_rules(plan_, dropped)); !loaded) return loaded;
-  dropped_before_ = before.value();
+  if (tool_ == FilterTool::nft) {
+    if (auto loaded = socket_.replace_rules(nft_table(plan_), nft_rules(plan_, dropped)); !loaded) return loaded;
+  } else {
+    auto before = dropped_packets();
+    if (!before) return before.error();
+    if (auto loaded = load(iptables_rules(plan_, dropped)); !loaded) return loaded;
+    dropped_before_ = before.value();
+  }
+  std::erase_if(dropped_since_, [&](const auto& entry) { return !dropped.sources.contains(entry.first); });
+  for (const std::size_t source : dropped.sources) dropped_since_.try_emplace(source, steady_now());
   return {};
+}
+
+Result<std::set<std::size_t>> PacketFilter::sources_still_heard(bool are_packets_queued) const {
+  // The queue comes after the rules of nftables, so it may deliver what has passed them long before the cut.
+  if (dropped_since_.empty() || (are_packets_queued && tool_ == FilterTool::nft)) return std::set<std::size_t>();
+  const Instant now = steady_now();
+  const auto connections = open_connections(name_space_);
+  // No other rule can accept a packet that a table of nftables drops.
+  if (!connections && tool_ == FilterTool::nft) return std::set<std::size_t>();
+  if (!connections) return connections.error();
+  const auto is_cut = [this](std::uint16_t port) { return plan_.ports.empty() || plan_.ports.contains({"tcp", port}); };
+  std::set<std::size_t> heard;
+  for (const auto& [source, since] : dropped_since_) {
+    const std::vector<std::string> addresses = addresses_of_source(plan_, source);
+    for (const OpenConnection& open : connections.value()) {
+      const bool is_of_source = std::ranges::count(addresses, open.remote_host) > 0;
+      const bool has_heard = open.silent_for + cut_margin < now - since;
+      if (is_of_source && has_heard && (is_cut(open.local_port) || is_cut(open.remote_port))) heard.insert(source);
+    }
+  }
+  return heard;
 }
 
 Result<void> PacketFilter::expire_in(Duration time) {
   FL_ASSERT(plan_.expires);
-  return load(tool_ == FilterTool::nft ? nft_expiry(plan_, time)
-                                       : iptables_expiry(plan_, std::chrono::system_clock::now() + time));
+  if (tool_ == FilterTool::nft) return socket_.expire_in(nft_table(plan_), time);
+  return load(iptables_expiry(plan_, std::chrono::system_clock::now() + time));
 }
 
 Result<std::int64_t> PacketFilter::dropped_packets() {
-  if (socket_) return socket_->counted_packets();
-  if (tool_ == FilterTool::nft) {
-    auto listing = run_checked({"nft", "list", "counters", "table", table_family(plan_), plan_.name}, "", name_space_);
-    if (!listing) return listing.error();
-    return nft_packets(listing.value());
-  }
+  if (tool_ == FilterTool::nft) return socket_.counted_packets(nft_table(plan_));
   auto listing = run_checked({"iptables-save", "-c", "-t", "filter"}, "", name_space_);
   if (!listing) return listing.error();
   return dropped_before_ + iptables_packets(listing.value(), plan_.name) +
@@ -281,11 +267,9 @@ Result<std::int64_t> PacketFilter::dropped_packets() {
 }
 
 Result<bool> PacketFilter::has_rules() const {
-  const bool nft = tool_ == FilterTool::nft;
-  auto listing = nft ? run_checked({"nft", "list", "chain", table_family(plan_), plan_.name, "input"}, "", name_space_)
-                     : run_checked({"iptables-save", "-t", "filter"}, "", name_space_);
+  if (tool_ == FilterTool::nft) return socket_.has_rules(nft_table(plan_));
+  auto listing = run_checked({"iptables-save", "-t", "filter"}, "", name_space_);
   if (!listing) return listing.error();
-  if (nft) return listing.value().find(" drop\n") != std::string::npos;
   const auto drops = [&](const std::string& rule) {
     return rule.starts_with("-A " + plan_.name + " ") && rule.ends_with("-j DROP");
   };
@@ -293,9 +277,12 @@ Result<bool> PacketFilter::has_rules() const {
 }
 
 Result<bool> PacketFilter::is_set_up() const {
-  const bool nft = tool_ == FilterTool::nft;
-  auto listing = nft ? run_checked({"nft", "list", "tables"}, "", name_space_)
-                     : run_checked({"iptables", "-w", "5", "-S", "INPUT"}, "", name_space_);
+  if (tool_ == FilterTool::nft) {
+    const auto tables = socket_.tables();
+    if (!tables) return tables.error();
+    return std::ranges::count(tables.value(), plan_.name, &NftTable::name) > 0;
+  }
+  auto listing = run_checked({"iptables", "-w", "5", "-S", "INPUT"}, "", name_space_);
   if (!listing) return listing.error();
   return listing.value().find(" " + plan_.name + "\n") != std::string::npos;
 }

@@ -7,8 +7,8 @@
 
 #include <chrono>
 #include <cstdint>
-#include <memory>
-#include <optional>
+#include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -56,30 +56,30 @@ struct Dropped {
   friend bool operator==(const Dropped&, const Dropped&) = default;
 };
 
-// The batches, as text for `nft -f -` and `iptables-restore --noflush`.
-std::string nft_setup(const FilterSpec& plan);
-std::string nft_rules(const FilterSpec& plan, const Dropped& dropped);
+// The batches, as text for `iptables-restore --noflush`.
 std::string iptables_setup(const FilterSpec& plan);
 std::string iptables_rules(const FilterSpec& plan, const Dropped& dropped);
-// Lets the rules of a filter that expires drop packets for so long from now.
-std::string nft_expiry(const FilterSpec& plan, Duration time);
 // iptables knows only whole seconds of the wall clock, so its rules may end up to half a second earlier or later.
 std::string iptables_expiry(const FilterSpec& plan, std::chrono::system_clock::time_point end);
 // The chain of what goes out.
 std::string output_name(const std::string& name);
-// The sum of "packets N" in `nft list counters`, and of "[N:B] -A NAME … -j DROP" in `iptables-save -c`.
-std::int64_t nft_packets(const std::string& listing);
+// The sum of "[N:B] -A NAME … -j DROP" in `iptables-save -c`.
 std::int64_t iptables_packets(const std::string& listing, const std::string& name);
 
 // Removes table or chain of that name from the calling thread's namespace. True: it was there. `tool` is nft, iptables or iptables_mangle.
 inline constexpr const char* iptables_mangle = "iptables-mangle";  // where queues are
 Result<bool> remove_filter(const std::string& tool, const std::string& name);
+// Removes the tables of nftables whose names are wanted. True: there was one.
+Result<bool> remove_nft_tables(const std::function<bool(const std::string&)>& is_wanted);
 
 // `tool` for a later remove_filter(), such that a table which iptables is about to make goes as well, if it is empty by then.
 std::string with_its_table(const std::string& tool);
 
 class PacketFilter {
  public:
+  // Packets that had passed the rules' place may arrive this much after a cut began, and iptables may end it this much early.
+  static constexpr Duration cut_margin = std::chrono::milliseconds(500);
+
   // `name_space`: path of the node's network namespace.
   PacketFilter(FilterTool tool, FilterSpec plan, std::string name_space);
 
@@ -88,6 +88,8 @@ class PacketFilter {
   Result<void> drop(const Dropped& dropped);
   // From then on the kernel lets all packets pass, whatever becomes of this process. REQUIRES: FilterSpec::expires.
   Result<void> expire_in(Duration time);
+  // The dropped sources from which an open TCP connection has received data all the same. The error: that cannot be told.
+  [[nodiscard]] Result<std::set<std::size_t>> sources_still_heard(bool are_packets_queued) const;
   // Packets dropped since set_up.
   Result<std::int64_t> dropped_packets();
   // Whether a dropping rule is loaded, as the kernel says.
@@ -96,13 +98,15 @@ class PacketFilter {
   [[nodiscard]] Result<bool> is_set_up() const;
 
  private:
+  Result<void> create_nft_table();
   Result<void> load(const std::string& batch) const;
 
   FilterTool tool_;
   FilterSpec plan_;
   std::string name_space_;
-  std::optional<NftSocket> socket_;  // if its rules need only match IPv4 addresses
-  std::int64_t dropped_before_ = 0;  // iptables: by rules that are gone
+  NftSocket socket_;
+  std::map<std::size_t, Instant> dropped_since_;  // by source
+  std::int64_t dropped_before_ = 0;               // iptables: by rules that are gone
 };
 
 }  // namespace faultline::live

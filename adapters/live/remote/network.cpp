@@ -224,17 +224,14 @@ std::optional<std::string> RemoteNetwork::find_bypass(const Grudge& grudge) {
   for (const auto& [name, reply] : from_each<Json>(nodes_, ask)) {
     if (!reply || !grudge.contains(name)) continue;
     if (reply.value().value("removed", false)) opened.push_back(name);
+    if (reply.value().contains("unconfirmed")) return partition_unconfirmed(name, reply.value()["unconfirmed"]);
     for (const std::size_t position : reply.value().value("heard", std::vector<std::size_t>())) {
       const NodeName& source = nodes_.at(position)->link.node().name;
       if (grudge.at(name).contains(source)) unbroken.push_back(fmt::format("{}->{}", source, name));
     }
   }
   if (opened.empty() && unbroken.empty()) return std::nullopt;
-  if (opened.empty())
-    return fmt::format(
-        "data still arrived on open connections ({}), so another firewall rule may come before ours; install nft on "
-        "the hosts",
-        fmt::join(unbroken, ", "));
+  if (opened.empty()) return partition_unfelt(unbroken);
   return fmt::format("something else removed its rules on {}, as the reload of a firewall does",
                      fmt::join(opened, " and "));
 }

@@ -239,13 +239,8 @@ TEST(MakeNetwork, ChoosesNamespacesForRootAndTheProxyForOthersAndSaysSo) {
   }
 }
 
-TEST(PacketFilter, BatchesAndListingsOfBothTools) {
+TEST(PacketFilter, BatchesAndListingsOfIptables) {
   const FilterSpec plan{.name = "faultline_x", .harness = "10.99.0.254", .sources = {"10.99.0.1", "10.99.0.2"}};
-  EXPECT_EQ(nft_rules(plan, {}), "flush chain ip faultline_x input\n");
-  EXPECT_EQ(nft_rules(plan, {.sources = {1}}),
-            "flush chain ip faultline_x input\n"
-            "add rule ip faultline_x input ip saddr 10.99.0.254 accept\n"
-            "add rule ip faultline_x input ip saddr 10.99.0.2 counter name \"from_1\" drop\n");
   EXPECT_EQ(iptables_rules(plan, {.sources = {0}}),
             "*filter\n:faultline_x - [0:0]\n-A faultline_x -s 10.99.0.254 -j ACCEPT\n-A faultline_x -s 10.99.0.1 -j "
             "DROP\nCOMMIT\n");
@@ -253,21 +248,11 @@ TEST(PacketFilter, BatchesAndListingsOfBothTools) {
   of_clients.sources = {};
   of_clients.clients = "10.99.0.254";
   of_clients.client_port = 2379;
-  EXPECT_EQ(nft_rules(of_clients, {.clients = {{10000, 10099}}}),
-            "flush chain ip faultline_x input\nflush chain ip faultline_x output\n"
-            "add rule ip faultline_x input ip saddr 10.99.0.254 tcp sport 10000-10099 tcp dport 2379 counter name "
-            "\"from_others\" drop\n"
-            "add rule ip faultline_x output ip daddr 10.99.0.254 tcp sport 2379 tcp dport 10000-10099 counter name "
-            "\"from_others\" drop\n"
-            "add rule ip faultline_x input ip saddr 10.99.0.254 accept\n");
   EXPECT_EQ(iptables_rules(of_clients, {.clients = {{10000, 10099}}}),
             "*filter\n:faultline_x - [0:0]\n:faultline_x_o - [0:0]\n"
             "-A faultline_x -s 10.99.0.254 -p tcp -m tcp --sport 10000:10099 --dport 2379 -j DROP\n"
             "-A faultline_x_o -d 10.99.0.254 -p tcp -m tcp --sport 2379 --dport 10000:10099 -j DROP\n"
             "-A faultline_x -s 10.99.0.254 -j ACCEPT\nCOMMIT\n");
-  EXPECT_EQ(nft_packets("table ip x {\n\tcounter from_0 {\n\t\tpackets 7 bytes 420\n\t}\n\tcounter from_1 { packets 5 "
-                        "bytes 1 }\n}\n"),
-            12);
   EXPECT_EQ(iptables_packets(
                 "[9:1] -A INPUT -j faultline_x\n[3:180] -A faultline_x -s 10.99.0.1/32 -j DROP\n"
                 "[8:480] -A faultline_x -s 10.99.0.254/32 -j ACCEPT\n[4:240] -A faultline_x -s 10.99.0.2/32 -j DROP\n",
@@ -379,27 +364,6 @@ TEST(PacketFilter, BothToolsTellClientsApartByTheirPorts) {
 TEST(PacketFilter, NftDropsAndCounts) {
   FL_SKIP_UNLESS(running_as_root());
   expect_filter_to_drop_and_count(FilterTool::nft);
-}
-
-TEST(PacketFilter, RulesSentByNetlinkAreThoseThatNftWouldLoad) {
-  FL_SKIP_UNLESS(running_as_root());
-  const std::string name = "fl-" + fresh_run_id() + "-filter";
-  ASSERT_TRUE(create_namespace(name).ok());
-  const std::string space = namespace_path(name);
-  const FilterSpec plan{.name = "faultline_x", .harness = "10.99.0.254", .sources = {"10.99.0.1", "10.99.0.2"}};
-  PacketFilter filter(FilterTool::nft, plan, space);
-  ASSERT_TRUE(filter.set_up().ok());
-  const auto listing = [&] { return run_checked({"nft", "list", "ruleset"}, "", space).value(); };
-  for (const Dropped& dropped :
-       {Dropped{.sources = {0, 1}, .others = {"10.99.64.7"}}, Dropped{.sources = {1}}, Dropped{}}) {
-    ASSERT_TRUE(filter.drop(dropped).ok());
-    const std::string by_netlink = listing();
-    ASSERT_TRUE(run_checked({"nft", "-f", "-"}, nft_rules(plan, dropped), space).ok());
-    EXPECT_EQ(by_netlink, listing());
-  }
-  ASSERT_TRUE(run_checked({"nft", "flush", "ruleset"}, "", space).ok());
-  EXPECT_FALSE(filter.drop({.sources = {0}}).ok()) << "a rule that the kernel refuses is an error";
-  EXPECT_TRUE(delete_namespace(name).ok());
 }
 
 TEST(PacketFilter, IptablesDropsAndCounts) {

@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <cstring>
 #include <map>
 #include <set>
 
 #include "framers.hpp"
-#include "open_connections.hpp"
 #include "wire/traffic_json.hpp"
 
 namespace faultline::live::agent {
@@ -19,10 +19,12 @@ using Json = nlohmann::json;
 
 Json none() { return Json::object(); }
 
+constexpr const char* rules_prefix = "fl_";
+
 // Chains of iptables have at most 28 characters, and that of the queue is longer by two.
 std::string rules_name(const std::string& run_id, const std::string& node) {
   constexpr std::size_t longest = 26;
-  std::string name = "fl_" + run_id + "_" + node;
+  std::string name = rules_prefix + run_id + "_" + node;
   std::replace_if(
       name.begin(), name.end(), [](char c) { return std::isalnum(static_cast<unsigned char>(c)) == 0; }, '_');
   name.resize(std::min(name.size(), longest));
@@ -30,6 +32,18 @@ std::string rules_name(const std::string& run_id, const std::string& node) {
 }
 
 }  // namespace
+
+FilterTool filter_tool_of_node() {
+  const auto installed = choose_filter_tool();
+  return installed ? installed.value() : FilterTool::nft;
+}
+
+Result<bool> remove_orphaned_rules() {
+  const std::size_t end_of_id = (rules_prefix + fresh_run_id()).size();
+  return remove_nft_tables([&](const std::string& name) {
+    return name.starts_with(rules_prefix) && name.find('_', std::strlen(rules_prefix)) == end_of_id;
+  });
+}
 
 Result<void> queues_work() {
   if (::geteuid() != 0) return Error::environment("packet queues need root; log in as root, or set sudo = true");
@@ -69,25 +83,23 @@ Result<Json> PacketService::perform(const std::string& what, const Json& request
 }
 
 Result<Json> PacketService::filter(const Json& request) {
-  auto tool = choose_filter_tool();
-  if (!tool) return tool.error();
+  const FilterTool tool = filter_tool_of_node();
   sources_ = request.at("sources").get<std::vector<std::string>>();
   address_ = request.at("address").get<std::string>();
   ports_ = request.at("ports").get<PortSet>();
-  filter_tool_ = with_its_table(to_string(tool.value()));
+  filter_tool_ = with_its_table(to_string(tool));
   auto intent = journal_.intend_filter(filter_tool_, name_);
   if (!intent) return intent.error();
   filter_intent_ = intent.value();
   FilterSpec plan{.name = name_, .sources = sources_, .ports = ports_};
   plan.expires = cut_expiry_.has_value();
-  plan.more_addresses = more_addresses_ = request.value("more_addresses", plan.more_addresses);
-  more_addresses_.resize(sources_.size());
+  plan.more_addresses = request.value("more_addresses", plan.more_addresses);
   if (request.contains("clients")) {
     plan.clients = request["clients"].at("from").get<std::string>();
     plan.client_port = request["clients"].at("port").get<std::uint16_t>();
   }
   clients_are_told_apart_ = !plan.clients.empty();
-  filter_.emplace(tool.value(), std::move(plan), "");
+  filter_.emplace(tool, std::move(plan), "");
   if (auto made = filter_->set_up(); !made) return made.error();
   return none();
 }
@@ -102,7 +114,6 @@ Result<Json> PacketService::drop(const Json& request) {
   if (auto repaired = repair_rules(); !repaired) return repaired.error();
   if (auto done = load_cut(dropped); !done) return done.error();
   dropping_ = dropped;
-  dropping_since_ = steady_now();
   was_cut_removed_ = was_cut_removed_ && !dropped.empty();
   return none();
 }
@@ -137,24 +148,6 @@ Result<void> PacketService::repair_rules() {
   return removed ? queue_->reload() : removed.error();
 }
 
-std::set<std::size_t> PacketService::sources_still_heard() const {
-  // Packets that had passed the rules' place may still have been in the kernel, and iptables may end a cut this much early.
-  constexpr Duration margin = std::chrono::milliseconds(500);
-  std::set<std::size_t> heard;
-  const Duration cut_for = steady_now() - dropping_since_;
-  const auto is_cut_port = [this](std::uint16_t port) { return ports_.empty() || ports_.contains({"tcp", port}); };
-  for (const OpenConnection& open : dropping_.sources.empty() ? std::vector<OpenConnection>() : open_connections()) {
-    if (open.silent_for + margin >= cut_for || !(is_cut_port(open.local_port) || is_cut_port(open.remote_port)))
-      continue;
-    for (const std::size_t source : dropping_.sources) {
-      if (open.remote_host == sources_[source] || std::ranges::count(more_addresses_[source], open.remote_host) > 0)
-        heard.insert(source);
-    }
-  }
-  const bool may_have_expired = cut_expiry_ && steady_now() + margin >= *cut_expiry_;
-  return may_have_expired ? std::set<std::size_t>() : heard;
-}
-
 Result<Json> PacketService::dropped() {
   if (!filter_) return Json{{"packets", 0}, {"rules", false}};
   if (auto repaired = repair_rules(); !repaired) return repaired.error();
@@ -164,7 +157,10 @@ Result<Json> PacketService::dropped() {
   if (!rules) return rules.error();
   reported_packets_ = uncounted_packets_ + packets.value();
   Json reply{{"packets", reported_packets_}, {"rules", rules.value()}, {"removed", was_cut_removed_}};
-  reply["heard"] = sources_still_heard();
+  const bool may_have_expired = cut_expiry_ && steady_now() + PacketFilter::cut_margin >= *cut_expiry_;
+  const auto heard = may_have_expired ? std::set<std::size_t>() : filter_->sources_still_heard(queue_ != nullptr);
+  if (heard) reply["heard"] = heard.value();
+  if (!heard) reply["unconfirmed"] = heard.error().to_string();
   if (!queue_) return reply;
   const auto queued = queue_->has_rules();
   if (!queued) return queued.error();

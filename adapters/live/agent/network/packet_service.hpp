@@ -6,7 +6,8 @@
 //                                         connections come from
 //   dropped                               {"packets","rules","removed"}, and once packets were queued {"queued","traffic"};
 //                                         "removed": something else has removed the rules of the current cut;
-//                                         "heard": the positions of dropped sources whose data still arrives on open connections
+//                                         "heard": the positions of dropped sources whose data still arrives on open connections,
+//                                         or "unconfirmed": why that cannot be told
 //   shape    links                        [{"from":position,…}]: see traffic_json.hpp; all other links are clear from now on
 //   tap      system                       looks at every packet from now on, for frames of the system's connections between nodes
 //   watch    frames                       [{"frame","from":position,"nth","holds"}]: those that are awaited, these and no others
@@ -56,7 +57,6 @@ class PacketService {
   Result<void> load_cut(const Dropped& dropped);
   // Loads the rules again if something else has removed them. REQUIRES: there is a filter.
   Result<void> repair_rules();
-  [[nodiscard]] std::set<std::size_t> sources_still_heard() const;
   Result<Json> shape(const Json& request);
   Result<Json> tap(const Json& request);
   Result<Json> watch(const Json& request);
@@ -67,11 +67,9 @@ class PacketService {
   std::string name_, address_;
   PortSet ports_;
   std::vector<std::string> sources_;
-  std::vector<std::vector<std::string>> more_addresses_;  // by source
   Leftovers& journal_;
   std::optional<PacketFilter> filter_;
   Dropped dropping_;
-  Instant dropping_since_{};
   std::optional<Instant> cut_expiry_;
   bool was_cut_removed_ = false;
   std::int64_t reported_packets_ = 0;
@@ -86,6 +84,11 @@ class PacketService {
   std::shared_ptr<MetEvents> met_;
   std::unique_ptr<Echo> echo_;
 };
+
+// A node that has neither program still has the kernel's nftables.
+FilterTool filter_tool_of_node();
+// Removes the rules of runs that are gone, and whose journals are too. REQUIRES: no other run has an agent on this network.
+Result<bool> remove_orphaned_rules();
 
 // Why packets cannot be queued here; nothing if they can.
 Result<void> queues_work();

@@ -1,4 +1,4 @@
-// The established TCP connections of this network namespace, and when each last received data.
+// The established TCP connections of a network namespace, and when each last received data.
 //
 // A partition has been felt only if those between the peers have fallen silent. A dropped packet does not show that, because
 // another firewall rule may let their packets pass before ours sees them.
@@ -8,9 +8,10 @@
 #include <string>
 #include <vector>
 
+#include <faultline/result.hpp>
 #include <faultline/time.hpp>
 
-namespace faultline::live::agent {
+namespace faultline::live {
 
 struct OpenConnection {
   std::string remote_host;  // An IPv4 address that is mapped into IPv6 is written as IPv4.
@@ -18,7 +19,7 @@ struct OpenConnection {
   Duration silent_for{};
 };
 
-// Empty if the kernel has no sock_diag for TCP.
-std::vector<OpenConnection> open_connections();
+// `name_space`: a path; empty: the calling thread's. The error: the kernel has no sock_diag for TCP.
+Result<std::vector<OpenConnection>> open_connections(const std::string& name_space);
 
-}  // namespace faultline::live::agent
+}  // namespace faultline::live
