@@ -1,1 +1,1 @@
-faultline_user_tests(hosts endings firewall guards in_place own_ends takeover)
+faultline_user_tests(hosts docker endings firewall guards in_place own_ends takeover)

@@ -27,6 +27,14 @@ class Guards(InService):
         self.write('nodes.toml', '[nodes.h3]\naddress = "third"\nuser = "root"\n')
         self.expect_survival(f'{CUT} --inventory nodes.toml', ['partition'])
 
+    def test_a_home_that_is_mounted_noexec_until_the_inventory_names_another_directory(self):
+        self.start_etcd()
+        self.on(2, 'mount --bind -o noexec /home /home')
+        self.expect(self.command(f'{CUT} --dry-run'), 3, 'node h2: programs cannot be executed in /home/admin/.faultline.*noexec.*`state`')
+        self.on(2, 'test ! -e /home/admin/.faultline')
+        self.write('nodes.toml', 'state = "/var/tmp/faultline"\n[nodes.h2]\naddress = "10.77.0.2"\n')
+        self.sh(self.command(f'{CUT} --dry-run --inventory nodes.toml'))
+
     def test_behind_nat_a_key_identifies_the_members(self):
         self.use_tls()
         self.start_etcd()

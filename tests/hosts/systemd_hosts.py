@@ -40,12 +40,14 @@ def isolation_of(member, members):
 
 
 class OnSystemdHosts(AsAUser):
+    more_packages = ''
+
     def setUp(self):
         super().setUp()
         mounts = [line.split()[1] for line in text_of('/proc/mounts').splitlines() if line.split()[2] == 'cgroup2']
         if not mounts:
             self.skipTest('needs cgroup2')
-        self.image = subprocess.run([HERE / 'image'], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+        self.image = subprocess.run([HERE / 'image', self.more_packages], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
         self.cgroup = pathlib.Path(mounts[0]) / self.folder.name
         self.addCleanup(self.remove_cgroup, self.cgroup)
         self.prefix = ['nsenter', '-n', '-t', str(self.new_network())]

@@ -1,1 +1,1 @@
-faultline_user_tests(kubernetes etcd)
+faultline_user_tests(kubernetes etcd via)

@@ -12,7 +12,7 @@ pods: dict[str, str | None] = {}
 
 
 def follow_pods() -> None:
-    request = urllib.request.Request(f'{API}/api/v1/pods?watch=1&resourceVersion=0', headers={'Authorization': f'Bearer {TOKEN}'})
+    request = urllib.request.Request(f'{API}/api/v1/namespaces/default/pods?watch=1&resourceVersion=0', headers={'Authorization': f'Bearer {TOKEN}'})
     while True:
         for line in urllib.request.urlopen(request, context=ssl.create_default_context(cafile='api.crt')):
             event = json.loads(line)

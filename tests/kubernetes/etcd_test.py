@@ -1,36 +1,13 @@
 """The shipped actions and the CronJob against a StatefulSet of etcd, on a real Kubernetes of one node."""
-import os
-import pathlib
-import shutil
-import subprocess
+from as_a_user import FAULTLINE, ROOT, needs_root
+from one_node import IMAGE, OnKubernetes
 
-from as_a_user import FAULTLINE, ROOT, AsAUser, needs_root
-
-HERE = pathlib.Path(__file__).parent
-PREFIX = os.environ.get('FAULTLINE_KUBERNETES', '/usr/local/lib/faultline-kubernetes')
-IMAGE = 'local.invalid/box:1'
 RUN = (f'{FAULTLINE} run --endpoints http://etcd-0.etcd:2379 --cluster --rate 20/s --time-limit 1s --yes '
        f'--actions-file kubectl --with context=own,namespace=default,image={IMAGE},seconds=6')
 
 
 @needs_root
-class StatefulSet(AsAUser):
-    def setUp(self):
-        if not os.path.exists(f'{PREFIX}/debian/usr/bin/containerd'):
-            self.skipTest('needs what tests/kubernetes/install unpacks')
-        if not os.path.isdir('/sys/fs/cgroup/unified'):
-            self.skipTest('needs cgroups of version 1')
-        super().setUp()
-        self.addCleanup(shutil.rmtree, self.folder / 'state/agreed', ignore_errors=True)
-        self.environment.update(DIR=f'{self.folder}/k', PREFIX=PREFIX, PROGRAM=str(FAULTLINE))
-        self.addCleanup(subprocess.run, [HERE / 'cluster', 'down'], env=self.environment, check=True)
-        self.sh(f'{HERE}/cluster up')
-        self.prefix = [HERE / 'cluster', 'in']
-        shutil.copy(HERE / 'etcd.yaml', self.folder)
-
-    def deploy(self):
-        self.sh('kubectl apply -f etcd.yaml; kubectl rollout status statefulset/etcd --timeout 4m')
-
+class StatefulSet(OnKubernetes):
     def test_a_healthy_one_passes_each_action_and_a_partition_shows_stale_reads(self):
         self.deploy()
         self.expect(f'{RUN},statefulset=other --recovers-within 5s', 2, 'Nothing was struck.*"other-0" not found')
@@ -76,14 +53,3 @@ class StatefulSet(AsAUser):
     def test_the_cron_job_passes_with_its_own_rights(self):
         self.deploy()
         self.run_cron_job(ROOT / 'adapters/cli/actions/cronjob.yaml')
-
-    def run_cron_job(self, manifest: pathlib.Path) -> None:
-        shutil.copy(manifest, self.folder)
-        self.edit('cronjob.yaml', 'registry.example/faultline-with-kubectl:latest', IMAGE)
-        self.edit('cronjob.yaml', '--time-limit 5m', '--time-limit 1s')
-        self.sh('kubectl apply -f cronjob.yaml; kubectl create job tonight --from cronjob/faultline')
-        self.sh("kubectl wait job/tonight --for 'jsonpath={.status.conditions[0].type}' --timeout 5m")
-        self.expect('kubectl logs job/tonight', 0, r'✓ The cluster survived the actions .*No wrong answer .*delete-leader on etcd-\d: a new term')
-        self.sh('kubectl wait job/tonight --for condition=Complete')
-        for right in ('delete pod/other', 'get secrets', 'patch statefulset/etcd'):
-            self.sh(f'kubectl auth can-i {right} --as system:serviceaccount:default:faultline', 1)

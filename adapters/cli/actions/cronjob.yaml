@@ -1,4 +1,5 @@
-# Tests the StatefulSet `etcd` every night by deleting its pods, one at a time and only while all members serve.
+# Tests the StatefulSet `etcd` every night by deleting its pods, one at a time and only while all members serve. With FAULTS,
+# it first partitions the members and skews their clocks.
 #
 #   kubectl --context CONTEXT --namespace NAMESPACE apply -f cronjob.yaml
 #
@@ -16,10 +17,13 @@ rules:
   - {apiGroups: [""], resources: [pods], resourceNames: [etcd-0, etcd-1, etcd-2], verbs: [get, list, watch, delete]}
   - {apiGroups: [""], resources: [pods/log], resourceNames: [etcd-0, etcd-1, etcd-2], verbs: [get]}
   - {apiGroups: [""], resources: [pods/portforward], resourceNames: [etcd-0, etcd-1, etcd-2], verbs: [get, create]}
-  # Each of these lets the Job run any image with etcd's rights, so add them only with the action that needs them.
+  # Each of these lets the Job run any image with etcd's rights, so add only those that you need.
+  # FAULTS, which Pod Security's levels `baseline` and `restricted` forbid:
+  # - {apiGroups: [""], resources: [pods/ephemeralcontainers], resourceNames: [etcd-0, etcd-1, etcd-2], verbs: [update]}
+  # - {apiGroups: [""], resources: [pods/attach], resourceNames: [etcd-0, etcd-1, etcd-2], verbs: [get, create]}
   # rolling-restart:
   # - {apiGroups: [apps], resources: [statefulsets], resourceNames: [etcd], verbs: [get, list, watch, patch]}
-  # partition:
+  # The action partition:
   # - {apiGroups: [""], resources: [pods/ephemeralcontainers, pods/attach], resourceNames: [etcd-0, etcd-1, etcd-2], verbs: [get, create, patch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -49,12 +53,14 @@ spec:
           volumes: [{name: work, emptyDir: {}}]
           containers:
             - name: faultline
-              image: registry.example/faultline-with-kubectl:latest
+              image: &image registry.example/faultline-with-kubectl:latest
               securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
               volumeMounts: [{name: work, mountPath: /work}]
               workingDir: /work
               env:
                 - {name: ENDPOINT, value: "http://etcd-0.etcd:2379"} # with Bitnami's chart: etcd-0.etcd-headless
+                - {name: FAULTS, value: ""} # or "partition,clock-skew", with the rights above
+                - {name: SIDECAR_IMAGE, value: *image}
                 # If etcd has users:
                 # - {name: ETCDCTL_USER, value: root}
                 # - {name: ETCDCTL_PASSWORD, valueFrom: {secretKeyRef: {name: etcd, key: etcd-root-password}}}
@@ -69,5 +75,8 @@ spec:
                   kubectl config set-cluster own --server "https://$api:$KUBERNETES_SERVICE_PORT" --certificate-authority $account/ca.crt
                   kubectl config set users.own.tokenFile $account/token
                   kubectl config set-context own --cluster own --user own
+                  # The deletions come last, because a pod keeps the ended sidecar of the faults until it is deleted.
+                  [ -z "$FAULTS" ] || faultline run --endpoints "$ENDPOINT" --cluster --recovers-within 5m --time-limit 5m \
+                    --nemesis "$FAULTS" --via kubectl --with "context=own,namespace=$NAMESPACE,image=$SIDECAR_IMAGE" --yes
                   exec faultline run --endpoints "$ENDPOINT" --cluster --max-outage 10s --recovers-within 5m --time-limit 5m \
                     --actions-file kubectl --with "context=own,namespace=$NAMESPACE" --actions delete-pod,delete-leader --yes

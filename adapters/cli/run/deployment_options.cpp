@@ -1,5 +1,7 @@
 #include "deployment_options.hpp"
 
+#include <charconv>
+
 #include <fmt/format.h>
 
 #include <faultline/live/leftovers.hpp>
@@ -59,16 +61,19 @@ Result<void> refuse_ignored_with_endpoints(const Settings& settings, bool has_fa
 
 Result<void> check_deployment_pairs(const Settings& settings, bool has_faults) {
   const std::pair<const char*, std::vector<std::string>> needs[] = {
-      {"cluster", {"endpoints"}},       {"command", {"endpoints"}},
-      {"actions-file", {"endpoints"}},  {"max-outage", {"endpoints"}},
-      {"expect-voters", {"endpoints"}}, {"repair", {"command"}},
-      {"with", {"actions-file"}},       {"allow-no-effect", {"command", "actions-file", "mark"}}};
+      {"cluster", {"endpoints"}},        {"command", {"endpoints"}},
+      {"actions-file", {"endpoints"}},   {"max-outage", {"endpoints"}},
+      {"expect-voters", {"endpoints"}},  {"repair", {"command"}},
+      {"with", {"actions-file", "via"}}, {"allow-no-effect", {"command", "actions-file", "mark"}}};
   for (const auto& [name, others] : needs) {
     if (is_chosen(settings, name) &&
         std::ranges::none_of(others, [&](const std::string& other) { return settings.given(other); }))
       return Error::bad_input(fmt::format("--{} requires --{}", name, join(others, " or --")),
                               "add that, or remove it");
   }
+  if (settings.given("via") && !has_faults)
+    return Error::bad_input("--via requires --endpoints and faults to inject",
+                            "give both, as in --endpoints URL --nemesis partition,clock-skew");
   for (const char* name : option_names("quiet-for", "allow-quorum-loss", "dry-run")) {
     if (is_chosen(settings, name) && !has_faults && !strikes_deployment(settings))
       return Error::bad_input(
@@ -126,6 +131,33 @@ Result<runner::ActionsFile> read_actions(Settings& settings) {
   return runner::parse_actions_file(file, text.value(), settings.list("actions"), settings.list("with"));
 }
 
+Result<live::remote::Via> read_via(const Settings& settings) {
+  live::remote::Via via{.runtime = settings.text("via")};
+  if (settings.given("inventory"))
+    return Error::bad_input("--inventory cannot be used with --via", "remove one of them");
+  const bool has_pods = via.runtime == "kubectl";
+  std::string port;
+  std::map<std::string, std::string*> parameters{{"image", &via.image}};
+  if (has_pods)
+    parameters.insert(
+        {{"context", &via.context}, {"namespace", &via.name_space}, {"container", &via.container}, {"port", &port}});
+  for (const std::string& pair : settings.list("with")) {
+    const std::string name = pair.substr(0, pair.find('='));
+    if (name == pair || !parameters.contains(name))
+      return Error::bad_input(
+          fmt::format("--with {}: expected NAME=VALUE for a parameter of --via {}", escape_controls(name), via.runtime),
+          has_pods ? "it has context, namespace, image, container and port" : "it has only image");
+    *parameters[name] = pair.substr(name.size() + 1);
+  }
+  const char* const end = port.data() + port.size();
+  if (!port.empty() && (std::from_chars(port.data(), end, via.port).ptr != end || via.port == 0))
+    return Error::bad_input("--with port: expected a number from 1 to 65535", "give the client port within the pod");
+  if (has_pods && (via.context.empty() || via.name_space.empty()))
+    return Error::bad_input("--via kubectl never uses the current context or namespace",
+                            "add --with context=NAME,namespace=NAME");
+  return via;
+}
+
 Result<live::remote::RemoteOptions> settle_member_hosts(Settings& settings, Console& console) {
   if (const live::TargetFacts& facts = target_row(settings).facts; facts.is_one_server)
     return Error::bad_input(fmt::format("faults cannot be injected into a running {}", facts.name),
@@ -134,6 +166,9 @@ Result<live::remote::RemoteOptions> settle_member_hosts(Settings& settings, Cons
   live::remote::RemoteOptions hosts{.target = settings.given("target") ? settings.text("target") : "etcd",
                                     .note = [&console](const std::string& text) { console.note(text); }};
   if (settings.is_described()) hosts.target = name_of_target(settings);
+  auto via = settings.given("via") ? read_via(settings) : live::remote::Via();
+  if (!via) return via.error();
+  hosts.via = std::move(via).value();
   if (!settings.given("inventory")) return hosts;
   auto inventory = live::remote::read_inventory(settings.text("inventory"));
   if (!inventory) return inventory.error();

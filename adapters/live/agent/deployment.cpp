@@ -49,6 +49,9 @@ bool is_resumed(const ProcessIdentity& process) {
   return !is_alive(process) || thread_states(process.pid).find_first_of("Tt") == std::string::npos;
 }
 
+// It is in the run's folder, outside the logs that are fetched.
+std::filesystem::path exits_file(const DaemonSpec& spec) { return spec.log_file.parent_path().parent_path() / "exits"; }
+
 std::string failure_text(const ShellResult& result) {
   return "status " + std::to_string(result.status) + ": " + escape_controls(clip(result.output, 1000));
 }
@@ -100,11 +103,23 @@ void Deployment::find_server() {
   if (server == all.end()) return;
   server_ = *server;
   const UnitInvocation invocation = invocation_of(server_.pid);
-  if (invocation.unit.empty()) return;
+  if (invocation.unit.empty()) return follow_container();
   invocation_ = invocation;
   is_supervised_ = is_supervised_ || !deployment_.stop.empty();
   if (auto started = ShellCommand::start(journal_command(unit(), logged_until_, all), {}, spec_.log_file))
     log_follower_ = std::move(started).value();
+}
+
+void Deployment::follow_container() {
+  container_ = container_of(server_.pid);
+  // A start command that still runs may be the runtime's client, which prints the log by itself.
+  if (!container_ || (starting_ && !starting_->result())) return;
+  if (auto started = ShellCommand::start(container_->log_command(logged_until_), {}, spec_.log_file))
+    log_follower_ = std::move(started).value();
+  exit_follower_.reset();
+  std::filesystem::remove(exits_file(spec_));
+  if (auto started = ShellCommand::start(container_->exit_command(), {}, exits_file(spec_)))
+    exit_follower_ = std::move(started).value();
 }
 
 // A stack trace may still be on its way through the journal.
@@ -124,7 +139,10 @@ void Deployment::observe() {
   if (server_.pid == 0) return find_server();
   if (is_alive(server_)) return;
   logged_until_ = std::chrono::system_clock::now() - std::chrono::seconds(1);
-  unasked_exit_ = log_follower_ ? exit_of(invocation_) : UnitExit();
+  if (const auto follower = std::move(exit_follower_))
+    unasked_exit_ = exit_written_to(exits_file(spec_));
+  else
+    unasked_exit_ = log_follower_ ? exit_of(invocation_) : DaemonExit();
   if (paused_) unasked_exit_ = {"was ended while it was paused, perhaps by a watchdog", true};
   if (log_follower_) finish_log();
 }

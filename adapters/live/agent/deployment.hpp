@@ -8,7 +8,7 @@
 // start() leaves the command running and returns: the nodes then start in parallel, and one can restart inside a partition.
 //
 // A daemon that ends by itself counts as down until start(), even if its supervisor has replaced it at once. If a systemd
-// unit runs it, its lines of the journal go to the log.
+// unit runs it, its lines of the journal go to the log, and if it is in a container, the lines of that.
 //
 // Thread rules: one owner. Every call is bounded: commands by a minute, waiting by 10 s.
 #pragma once
@@ -21,6 +21,7 @@
 
 #include <faultline/live/daemon.hpp>
 
+#include "service/container.hpp"
 #include "service/shell_command.hpp"
 #include "service/systemd.hpp"
 
@@ -63,19 +64,22 @@ class Deployment : public NodeDaemon {
   [[nodiscard]] bool is_unidentified() const;
   // Empty unless a systemd service was seen to run the daemon.
   [[nodiscard]] const std::string& unit() const { return invocation_.unit; }
+  // Empty unless it was seen in a container without such a service.
+  [[nodiscard]] const std::optional<HostContainer>& container() const { return container_; }
   // Notices which process is the server, and whether it has ended. To be called before state() and end().
   void observe();
 
  protected:
   // Takes the processes that find() has last returned for a running daemon.
   void adopt();
-  // Whether systemd was told to end it, or it ended while it was paused.
+  // Whether its supervisor was told to end it, or it ended while it was paused.
   [[nodiscard]] bool was_stopped_by_others() const { return unasked_exit_ && unasked_exit_->was_stopped; }
 
  private:
   [[nodiscard]] std::vector<pid_t> candidates() const;
   [[nodiscard]] bool listens(pid_t pid) const;
   void find_server();
+  void follow_container();
   void finish_log();
   Result<void> launch();
   void tell_supervisor() const;
@@ -101,9 +105,10 @@ class Deployment : public NodeDaemon {
   mutable Instant last_seen_starting_;
   ProcessIdentity server_;  // the process on the node's ports, once it was seen
   UnitInvocation invocation_;
-  std::optional<UnitExit> unasked_exit_;
+  std::optional<DaemonExit> unasked_exit_;
   std::chrono::system_clock::time_point logged_until_ = std::chrono::system_clock::now();
-  std::unique_ptr<ShellCommand> log_follower_;
+  std::optional<HostContainer> container_;
+  std::unique_ptr<ShellCommand> log_follower_, exit_follower_;
 };
 
 }  // namespace faultline::live::agent

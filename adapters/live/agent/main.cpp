@@ -8,6 +8,8 @@
 //   faultline-agent relay --folder DIR --run ID --node NAME --time-to-live-ms N --start yes|no
 //                         [--harness-boot ID] [--set-clock yes|no]
 //                                                  requests from stdin, replies to stdout: see NodeService and Keeper
+//   faultline-agent serve --folder DIR --run ID --node NAME --time-to-live-ms N
+//                                                  the same in a sidecar, as one process that ends with its input
 //
 // Room: it lies beside ssh/ and remote/, since it is the far end of the same conversation; it shares the live room's parts (daemons,
 // journal, packet filter, clocks), compiled for it alone, because nodes have none of our libraries.
@@ -56,24 +58,24 @@ std::string lapsed_text(const fs::path& folder) {
   return all;
 }
 
-int run_relay(const Options& options, const fs::path& folder) {
+int run_relay(const Options& options, const fs::path& folder, bool is_sidecar) {
   const auto of = [&](const char* name) {
     const auto found = options.find(name);
     return found == options.end() ? std::string() : found->second;
   };
-  if (of("start") == "yes") {
+  if (is_sidecar || of("start") == "yes") {
     long limit = 0;
     const std::string text = of("time-to-live-ms");
     std::from_chars(text.data(), text.data() + text.size(), limit);
     if (limit <= 0) return fail(Error::bad_input("--time-to-live-ms needs a number"));
-    const auto started = start_keeper({.folder = folder,
-                                       .run_id = of("run"),
-                                       .node = of("node"),
-
-                                       .harness_boot_id = of("harness-boot"),
-                                       .set_clock = of("set-clock") == "yes"},
-                                      std::chrono::milliseconds(limit));
+    const NodeService::Options node{.folder = folder,
+                                    .run_id = of("run"),
+                                    .node = of("node"),
+                                    .harness_boot_id = of("harness-boot"),
+                                    .set_clock = of("set-clock") == "yes"};
+    const auto started = (is_sidecar ? serve_in_sidecar : start_keeper)(node, std::chrono::milliseconds(limit));
     if (!started) return fail(started.error());
+    if (is_sidecar) return 0;
   }
   const auto keeper = connect_to_keeper(folder);
   if (!keeper) {
@@ -101,7 +103,8 @@ int run(const std::string& verb, const std::vector<std::string>& words) {
   }
   if (verb == "restore" && options.contains("folder")) return print(restore_run(folder)), 0;
   if (verb == "rescue" && options.contains("folder")) return rescue(folder), 0;
-  if (verb == "relay" && options.contains("folder")) return run_relay(options, folder);
+  if ((verb == "relay" || verb == "serve") && options.contains("folder"))
+    return run_relay(options, folder, verb == "serve");
   return fail(Error::bad_input(
       "usage: faultline-agent checksum FILE | sweep | heal | relay; faultline runs this program itself"));
 }

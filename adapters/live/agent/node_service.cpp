@@ -207,7 +207,9 @@ Result<Json> NodeService::ask_member(const std::string& what, const Json& reques
 }
 
 Result<Json> NodeService::lift_faults() {
-  for (const Result<void>& step : {packets_.lift(), member_->stop({}), clock_.restore()}) {
+  // The patch stays, because the harness may be reading the clock to heal the same fault.
+  const Result<void> reset = clock_.bends(member_->identity().pid) ? clock_.reset() : Result<void>();
+  for (const Result<void>& step : {packets_.lift(), member_->stop({}), reset}) {
     if (!step) return step.error();
   }
   return state();

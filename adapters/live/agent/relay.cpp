@@ -172,6 +172,26 @@ Result<void> start_keeper(const NodeService::Options& options, std::chrono::mill
   return Error::environment("cannot start a node agent: " + word);
 }
 
+Result<void> serve_in_sidecar(const NodeService::Options& options, std::chrono::milliseconds time_to_live) {
+  const auto lock = lock_host(options);
+  if (!lock) return lock.error();
+  (void)remove_orphaned_rules().ok();  // They drop nothing, and a run without partitions may not remove them.
+  if (auto made = make_folder(options); !made) return made;
+  ::setenv("FAULTLINE_STATE", options.folder.c_str(), 1);
+  auto listener = listen_in(options.folder);
+  const auto connection = listener ? connect_to_keeper(options.folder) : listener.error();
+  auto service = connection ? NodeService::open(options) : connection.error();
+  if (!service) return service.error();
+  std::jthread relaying;
+  Keeper keeper(options.folder, time_to_live, std::move(service).value(), std::move(listener).value());
+  relaying = std::jthread([&] {
+    relay(connection.value().get());
+    ::raise(SIGTERM);  // The harness cannot come back, so the keeper undoes everything now.
+  });
+  keeper.run();
+  return {};
+}
+
 void relay(int keeper) {
   ::signal(SIGPIPE, SIG_IGN);
   for (;;) {

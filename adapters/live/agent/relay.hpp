@@ -22,4 +22,8 @@ Result<void> start_keeper(const NodeService::Options& options, std::chrono::mill
 // Copies until either side ends.
 void relay(int keeper);
 
+// Is both the keeper and its relay, until the input ends. There is no guard and no other process, because a member that is
+// PID 1 would inherit them as its children, and never reap them.
+Result<void> serve_in_sidecar(const NodeService::Options& options, std::chrono::milliseconds time_to_live);
+
 }  // namespace faultline::live::agent

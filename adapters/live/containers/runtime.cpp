@@ -17,6 +17,20 @@ constexpr auto compose_limit = std::chrono::minutes(15);  // it may pull and bui
 std::string text_of(const Value& value) { return value.is_string() ? std::string(value.as_text()) : ""; }
 std::int64_t number_of(const Value& value) { return value.is_integer() ? value.as_integer() : 0; }
 
+// {"2379/tcp": [{"HostIp": "0.0.0.0", "HostPort": "23791"}]}
+std::vector<std::pair<Endpoint, std::uint16_t>> published_ports(const Value& ports) {
+  const auto port_in = [](const Value& text) { return static_cast<std::uint16_t>(std::atoi(text_of(text).c_str())); };
+  std::vector<std::pair<Endpoint, std::uint16_t>> published;
+  if (!ports.is_map()) return published;
+  for (const auto& [inside, bindings] : ports.as_map()) {
+    if (!text_of(inside).ends_with("/tcp") || !bindings.is_list()) continue;
+    for (const Value& outside : bindings.as_list())
+      published.emplace_back(Endpoint{text_of(outside.get("HostIp")), port_in(outside.get("HostPort"))},
+                             port_in(inside));
+  }
+  return published;
+}
+
 Inspected inspected(const Value& said) {
   const Value& labels = said.get("Config").get("Labels");
   Inspected container{.id = text_of(said.get("Id")),
@@ -27,17 +41,22 @@ Inspected inspected(const Value& said) {
                       .files = text_of(labels.get("com.docker.compose.project.config_files")),
                       .pid = static_cast<pid_t>(number_of(said.get("State").get("Pid"))),
                       .exit_code = number_of(said.get("State").get("ExitCode")),
-                      .vanishes = said.get("HostConfig").get("AutoRemove") == Value(true)};
+                      .vanishes = said.get("HostConfig").get("AutoRemove") == Value(true),
+                      .image = text_of(said.get("Image")),
+                      .published = published_ports(said.get("NetworkSettings").get("Ports")),
+                      .is_out_of_memory = said.get("State").get("OOMKilled") == Value(true)};
   if (container.name.starts_with('/')) container.name.erase(0, 1);
   if (const Value& networks = said.get("NetworkSettings").get("Networks"); networks.is_map()) {
     for (const auto& [name, network] : networks.as_map()) {
       container.addresses.push_back(text_of(network.get("IPAddress")));
+      container.ipv6_addresses.push_back(text_of(network.get("GlobalIPv6Address")));
       auto& aliases = container.aliases[text_of(name)];
       if (!network.get("Aliases").is_list()) continue;
       for (const Value& alias : network.get("Aliases").as_list()) aliases.push_back(text_of(alias));
     }
   }
   std::erase(container.addresses, "");
+  std::erase(container.ipv6_addresses, "");
   if (const Value& mounts = said.get("Mounts"); mounts.is_list()) {
     for (const Value& mount : mounts.as_list()) {
       if (mount.get("Type") == Value("volume"))
@@ -77,7 +96,13 @@ Result<Inspected> Runtime::inspect(const std::string& container) const {
 }
 
 Result<std::vector<Inspected>> Runtime::labelled(const std::string& label) const {
-  const auto ids = call({"ps", "-aq", "--filter", "label=" + label});
+  return listed_by({"ps", "-aq", "--filter", "label=" + label});
+}
+
+Result<std::vector<Inspected>> Runtime::running() const { return listed_by({"ps", "-q"}); }
+
+Result<std::vector<Inspected>> Runtime::listed_by(std::vector<std::string> listing) const {
+  const auto ids = call(std::move(listing));
   if (!ids) return ids.error();
   std::vector<Inspected> all;
   std::istringstream words(ids.value());

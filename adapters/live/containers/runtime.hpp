@@ -15,6 +15,10 @@ struct Inspected {
   std::vector<std::string> addresses;                       // IPv4, by the names of their networks
   std::map<std::string, std::vector<std::string>> aliases;  // by the names of its networks
   std::map<std::string, std::string> volumes;               // folders on this machine, by the names of the volumes
+  std::string image;                                        // its id
+  std::vector<std::string> ipv6_addresses;
+  std::vector<std::pair<Endpoint, std::uint16_t>> published;  // TCP, outside and inside
+  bool is_out_of_memory = false;                              // The kernel has killed it for that.
 };
 
 class Runtime {
@@ -27,6 +31,7 @@ class Runtime {
   [[nodiscard]] Result<Inspected> inspect(const std::string& container) const;
   // Those with the label ("KEY" or "KEY=VALUE"), running or not, by name.
   [[nodiscard]] Result<std::vector<Inspected>> labelled(const std::string& label) const;
+  [[nodiscard]] Result<std::vector<Inspected>> running() const;
   // Both of its outputs, since that second of the wall clock.
   void save_log(const std::string& container, std::int64_t since, const std::filesystem::path& file) const;
   // Why the volume is not plain local storage that one container alone uses; empty if it is.
@@ -42,6 +47,7 @@ class Runtime {
 
  private:
   explicit Runtime(std::string program) : program_(std::move(program)) {}
+  [[nodiscard]] Result<std::vector<Inspected>> listed_by(std::vector<std::string> listing) const;
   std::string program_;
 };
 

@@ -73,6 +73,8 @@ Result<void> Agents::intend(const Json& connection, std::vector<NodeName> names)
 
 Result<void> Agents::start(Leftovers& journal) {
   journal_ = &journal;
+  // An agent in a sidecar undoes its faults when its input ends, and nothing could reach it later.
+  if (has_sidecars()) return on_each(nodes_, &RemoteNode::start_keeper);
   Json connections;
   std::vector<NodeName> names;
   for (const auto& node : nodes_)
@@ -100,9 +102,11 @@ Result<void> Agents::fetch_logs(RemoteNode& node, const std::filesystem::path& l
 }
 
 Result<void> Agents::end(const Undone& undone, const std::filesystem::path& logs) {
-  if (intents_.empty()) return {};
+  Leftovers* const journal = std::exchange(journal_, nullptr);
+  if (journal == nullptr) return {};
   auto fetched = on_each(nodes_, [&](RemoteNode& node) { return fetch_logs(node, logs); });
   const Undone ended = from_each<Swept>(nodes_, [this](RemoteNode& node) {
+    if (has_sidecars()) return node.hello.is_null() ? Swept() : ask_to_undo(node, "end");
     // Without its first answer, it is not known how far the agent came.
     const bool is_unknown = node.hello.is_null() && !node.link.is_lost();
     // A member's host may still let us log in, although its agent is gone.
@@ -114,11 +118,11 @@ Result<void> Agents::end(const Undone& undone, const std::filesystem::path& logs
     return run && run.value().remaining.empty() && run.value().data == agent::DataState::original;
   };
   for (const Intent& intent : std::exchange(intents_, {})) {
-    if (std::ranges::all_of(intent.nodes, is_clean)) journal_->healed(intent.id);
+    if (std::ranges::all_of(intent.nodes, is_clean)) journal->healed(intent.id);
   }
   for (const auto& node : nodes_) {
-    if (node->link.is_lost() && !node->hello.is_null() && !is_clean(node->link.node().name) && options_.note)
-      options_.note(how_it_was_left(*node, options_));
+    const bool is_left = node->link.is_lost() && !node->hello.is_null() && !is_clean(node->link.node().name);
+    if (is_left && !has_sidecars() && options_.note) options_.note(how_it_was_left(*node, options_));
   }
   auto cleaned = on_each(nodes_, [&](RemoteNode& node) {
     const NodeName& name = node.link.node().name;

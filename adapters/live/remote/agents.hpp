@@ -26,6 +26,7 @@ class Agents {
     std::vector<NodeName> nodes;
   };
 
+  [[nodiscard]] bool has_sidecars() const { return !options_.via.runtime.empty(); }
   Result<void> intend(const Json& connection, std::vector<NodeName> names);
   Result<void> fetch_logs(RemoteNode& node, const std::filesystem::path& logs) const;
 

@@ -61,6 +61,8 @@ Result<RemoteNodes> nodes_of(const RemoteOptions& options, const std::vector<Nod
                              const std::string& run_id, int attempts);
 // Packet filters know numbers only. Empty: the name has no address of that family.
 std::string numeric_address(const std::string& name, int family);
+// Of either family. A name that does not resolve stays as it is.
+std::string resolved_host(const std::string& host);
 InventoryTarget target_of(const RemoteOptions& options);
 // Client, peer, and further ones.
 std::vector<std::uint16_t> ports_of(const InventoryNode& node, std::size_t more);

@@ -76,6 +76,13 @@ std::string numeric_address(const std::string& name, int family) {
   return text.data();
 }
 
+std::string resolved_host(const std::string& host) {
+  for (const int family : {AF_INET, AF_INET6}) {
+    if (std::string address = numeric_address(host, family); !address.empty()) return address;
+  }
+  return host;
+}
+
 Result<RemoteNodes> nodes_of(const RemoteOptions& options, const std::vector<NodeName>& names,
                              const std::string& run_id, int attempts) {
   const auto agent = options.agent.empty() ? find_agent() : agent_at(options.agent);

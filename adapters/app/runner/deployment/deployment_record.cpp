@@ -324,7 +324,7 @@ std::vector<TestGoal> deployment_goals(const DeploymentRecord& record) {
   note("a count of lost writes", record.why_uncounted);
   if (!record.operated.has_struck) return goals;
   if (const auto& unread = record.operated.without_journal; !unread.empty())
-    note("fatal lines in the logs", "no systemd service runs " + join(unread, " or ") + " alone");
+    note("fatal lines in the logs", "neither systemd nor a container runtime gives the log of " + join(unread, " or "));
   note("that no other run strikes", record.why_unlocked);
   note("that a voter was spare", doubt_about_spare_voter(record.before));
   note("that no member is cut off", record.after.lacks.positions);

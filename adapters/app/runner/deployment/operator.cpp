@@ -454,8 +454,7 @@ bool Operator::perform_and_watch(const ClusterAction& action, TestGoal& goal) {
 Result<void> Operator::take_turns() {
   const std::vector<ClusterAction>& actions = config_.deployment.actions.actions;
   const Stopwatch watch;
-  if (const auto served = await_first_service(); !served)
-    return Error::environment("the cluster is not healthy: " + served.error().message);
+  if (const auto served = await_first_service(); !served) return unhealthy_cluster(served.error().message);
   const std::size_t first = rng_.below(actions.size());
   for (std::size_t n = 0; !is_ending(); ++n) {
     if (auto health = await_health(); !health) return health;
@@ -473,7 +472,8 @@ void Operator::run_actions_or_faults() {
     record_.goals.push_back(required_goal("action " + action.name, 0, "it was not performed"));
   const auto finished = config_.deployment.hosts ? inject_faults() : take_turns();
   if (finished) return;
-  record_.refusal = finished.error().message;
+  const Error& error = finished.error();
+  record_.refusal = error.remedy.empty() ? error.message : error.message + "; " + error.remedy;
   print(refusal_sentence(record_));
 }
 

@@ -19,8 +19,7 @@ namespace {
 
 constexpr const char* killed_member_file = "killed-member";
 constexpr const char* published_port_remedy =
-    "faults cannot reach a member behind a proxy or a container's published port; use the host's network, or "
-    "--actions-file";
+    "for a container's published port, use --via docker or --via podman; behind a proxy, use --actions-file";
 
 std::string program_name_of(pid_t pid) {
   const std::string name = read_proc(fmt::format("/proc/{}/comm", pid));
@@ -79,6 +78,10 @@ MemberSurvey Member::survey() const {
   const pid_t pid = identity().pid;
   MemberSurvey seen{.pid = pid, .program = program_name_of(pid), .unit = unit(), .addresses = own_addresses()};
   seen.has_control_plane = std::ranges::any_of(all_processes(), is_api_server);
+  if (const auto& host_container = container()) {
+    seen.container = host_container->name;
+    if (host_container->has_restart_policy) seen.second_supervisor = host_container->running_unit();
+  }
   seen.bound_units = units_bound_to(unit());
   const std::vector<SocketEntry> sockets = sockets_of(find());
   for (const SocketEntry& socket : sockets) {

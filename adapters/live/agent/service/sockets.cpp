@@ -81,7 +81,9 @@ std::vector<pid_t> listeners_at(const Endpoint& endpoint) {
   if (wanted.empty()) return {};
   std::vector<pid_t> holders = all_processes();
   std::erase_if(holders, [&](pid_t pid) {
-    return pid == 1 || std::ranges::find_first_of(wanted, descriptor_links_of(pid)) == wanted.end();
+    // systemd holds the sockets that it activates. In a container, the first process may be the server itself.
+    const bool is_systemd = pid == 1 && read_proc("/proc/1/comm") == "systemd\n";
+    return is_systemd || std::ranges::find_first_of(wanted, descriptor_links_of(pid)) == wanted.end();
   });
   return holders;
 }

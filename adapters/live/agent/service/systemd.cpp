@@ -16,21 +16,12 @@
 namespace faultline::live::agent {
 namespace {
 
-// The last part of the process's cgroup, in the unified hierarchy or in systemd's own, if that names a service.
-std::string service_of_process(pid_t pid) {
-  for (const std::string& line : split(read_proc(fmt::format("/proc/{}/cgroup", pid)), '\n')) {
-    const bool is_of_systemd = line.starts_with("0::") || line.find(":name=systemd:") != std::string::npos;
-    if (is_of_systemd && line.ends_with(".service")) return line.substr(line.rfind('/') + 1);
-  }
-  return {};
-}
-
 std::string unit_property(const std::string& unit, const char* name) {
   const auto shown = run_checked({"systemctl", "show", "--value", "--property", name, "--", unit}, "", "");
   return shown ? shown.value().substr(0, shown.value().find('\n')) : "";
 }
 
-UnitExit logged_exit(const UnitInvocation& invocation) {
+DaemonExit logged_exit(const UnitInvocation& invocation) {
   const auto logged =
       run_checked({"journalctl", "--quiet", "--output=json", "_PID=1", "INVOCATION_ID=" + invocation.id}, "", "");
   for (const std::string& line : split(logged ? logged.value() : "", '\n')) {
@@ -49,6 +40,14 @@ UnitExit logged_exit(const UnitInvocation& invocation) {
 }
 
 }  // namespace
+
+std::string service_of_process(pid_t pid) {
+  for (const std::string& line : split(read_proc(fmt::format("/proc/{}/cgroup", pid)), '\n')) {
+    const bool is_of_systemd = line.starts_with("0::") || line.find(":name=systemd:") != std::string::npos;
+    if (is_of_systemd && line.ends_with(".service")) return line.substr(line.rfind('/') + 1);
+  }
+  return {};
+}
 
 UnitInvocation invocation_of(pid_t server) {
   const std::string unit = service_of_process(server);
@@ -78,10 +77,10 @@ void reset_start_limit(const std::string& unit) {
   if (!unit.empty()) (void)run_command({"systemctl", "reset-failed", "--", unit}, "", "").ok();
 }
 
-UnitExit exit_of(const UnitInvocation& invocation) {
+DaemonExit exit_of(const UnitInvocation& invocation) {
   // systemd does not log an exit that it counts as a success, so this cannot wait until there is an entry.
   constexpr int looks = 4;
-  UnitExit exit;
+  DaemonExit exit;
   for (int look = 0; look < looks && exit.how.empty(); ++look) {
     std::this_thread::sleep_for(look * std::chrono::milliseconds(100));
     (void)run_command({"journalctl", "--sync"}, "", "").ok();

@@ -7,12 +7,17 @@
 
 #include <faultline/live/leftovers.hpp>
 
+#include "wire/daemon_exit.hpp"
+
 namespace faultline::live::agent {
 
 // One start of a service.
 struct UnitInvocation {
   std::string unit, id;  // "etcd.service", and its InvocationID
 };
+
+// The last part of the process's cgroup, in the unified hierarchy or in systemd's own, if that names a service.
+std::string service_of_process(pid_t pid);
 
 // Returns the system service that runs this server and nothing else, or an empty one. A daemon that was started from cron
 // or by a container runtime may be in a unit's cgroup too, but stopping that unit would hit other programs.
@@ -24,12 +29,8 @@ std::vector<std::string> units_bound_to(const std::string& unit);
 // Faults restart a unit more often than its start limit allows.
 void reset_start_limit(const std::string& unit);
 
-struct UnitExit {
-  std::string how;           // as NodeDaemon::end(); empty if the journal does not say
-  bool was_stopped = false;  // by a job, such as `systemctl restart` or a shutdown
-};
 // Waits a moment for the journal. REQUIRES: the server has ended.
-UnitExit exit_of(const UnitInvocation& invocation);
+DaemonExit exit_of(const UnitInvocation& invocation);
 
 // A shell command that prints what the unit has logged since that time. Given processes, it prints only their lines, and
 // keeps following them.

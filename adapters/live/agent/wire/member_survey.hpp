@@ -19,8 +19,10 @@ struct MemberSurvey {
   std::set<std::pair<std::string, Socket>> outgoing;
   std::vector<std::string> bound_units;  // systemd would stop them if it died
   bool has_control_plane = false;        // A Kubernetes API server runs on the host.
+  std::string container;                 // empty unless the host's runtime has it in one
+  std::string second_supervisor;         // a unit that would restart that container, as its restart policy does
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(MemberSurvey, pid, program, unit, addresses, tcp, udp, outgoing, bound_units,
-                                   has_control_plane)
+                                   has_control_plane, container, second_supervisor)
 
 }  // namespace faultline::live::agent

@@ -47,6 +47,11 @@ std::string platform_of_program(const std::filesystem::path& file) {
   return found == architectures.end() ? "" : std::string(found->platform);
 }
 
+std::string platform_of_image(const std::string& architecture) {
+  const auto* found = std::ranges::find(architectures, architecture, &Architecture::name);
+  return found == architectures.end() ? "Linux " + architecture : std::string(found->platform);
+}
+
 Result<std::filesystem::path> agent_for(const std::string& platform, const std::filesystem::path& own) {
   if (check_runs_on(platform, own)) return own;
   const auto* needed = std::ranges::find(architectures, platform, &Architecture::platform);

@@ -13,6 +13,8 @@ namespace faultline::live::remote {
 // The platform that an ELF program is built for. It is empty for any other file, and for other architectures than
 // x86-64 and arm64.
 std::string platform_of_program(const std::filesystem::path& file);
+// From the architecture of a container image, such as "amd64".
+std::string platform_of_image(const std::string& architecture);
 
 // The agent for that platform: `own`, which is built for this machine, or the one beside it, as `own`-arm64 or
 // `own`-amd64. If that is missing, the error says how to build it.

@@ -16,6 +16,7 @@
 #include "architecture.hpp"
 #include "history/base/phrases.hpp"
 #include "history/base/sha256.hpp"
+#include "sidecar/sidecar.hpp"
 
 namespace faultline::live::remote {
 namespace {
@@ -29,8 +30,7 @@ constexpr std::uint64_t longest_log = 64ULL << 20;
 constexpr std::size_t shown_digits = 16;  // of a checksum, in the name of a file
 
 Error wrong_checksum(const std::string& there, const fs::path& local) {
-  return Error::bad_input("the upload " + there + " has a different checksum than " + local.string(),
-                          "choose a `state` directory in the inventory that is not mounted noexec");
+  return Error::bad_input("the upload " + there + " has a different checksum than " + local.string());
 }
 
 std::uint64_t random_seed() {
@@ -166,7 +166,12 @@ Error NodeLink::named(const Error& error) const {
   return {error.kind, masked(message, options_.node.secrets), masked(error.remedy, options_.node.secrets)};
 }
 
+std::string NodeLink::route() const {
+  return options_.sidecar ? options_.sidecar->facts().name : "ssh " + options_.node.ssh.to_string();
+}
+
 void NodeLink::break_off() {
+  if (options_.sidecar) options_.sidecar->stop();
   channel_.reset();
   session_.reset();
 }
@@ -310,11 +315,15 @@ Result<std::vector<Swept>> NodeLink::ready_node() {
     if (last) break;
     if (auto sent = send_program(options_.agent.file, agent_path_); !sent) return sent.error();
   }
-  return wrong_checksum(agent_path_, options_.agent.file);
+  if (run("test -x " + shell_quoted(agent_path_))) return wrong_checksum(agent_path_, options_.agent.file);
+  (void)run(fmt::format("rm -f {0}; rmdir {1}/bin {1}", shell_quoted(agent_path_), shell_quoted(state_))).ok();
+  return Error::bad_input("programs cannot be executed in " + state_ + ", which may be mounted noexec",
+                          "name another directory as `state` in an --inventory, such as \"/var/tmp/faultline\"");
 }
 
 Result<std::vector<Swept>> NodeLink::connect() {
   using Outcome = Result<std::vector<Swept>>;
+  if (options_.sidecar) return std::vector<Swept>();  // A new container has nothing of earlier runs.
   return in_thread<Outcome>([this]() -> Outcome {
     return retry([this]() -> Outcome {
       if (auto reached = reach(); !reached) return reached.error();
@@ -323,16 +332,23 @@ Result<std::vector<Swept>> NodeLink::connect() {
   });
 }
 
+std::vector<std::string> NodeLink::keeper_arguments(const char* verb) const {
+  const std::string limit = std::to_string(options_.time_to_live / std::chrono::milliseconds(1));
+  return {verb, "--folder", folder(), "--run", options_.run_id, "--node", options_.node.name, "--time-to-live-ms",
+          limit};
+}
+
+Result<void> NodeLink::start_sidecar() {
+  state_ = options_.state;
+  return options_.sidecar->start("faultline-" + fresh_run_id(), options_.agent.file, keeper_arguments("serve"));
+}
+
 Result<void> NodeLink::open_relay(bool start) {
-  const auto limit = std::chrono::duration_cast<std::chrono::milliseconds>(options_.time_to_live).count();
-  auto channel = session_->open(
-      "sh -c " +
-      shell_quoted(
-          "echo; " +
-          agent_command("relay --folder " + shell_quoted(folder()) + " --run " + shell_quoted(options_.run_id) +
-                        " --node " + shell_quoted(options_.node.name) + " --time-to-live-ms " + std::to_string(limit) +
-                        " --harness-boot " + shell_quoted(boot_id()) + " --set-clock " +
-                        (options_.node.settable_clock ? "yes" : "no") + " --start " + (start ? "yes" : "no"))));
+  std::vector<std::string> words = keeper_arguments("relay");
+  words.insert(words.end(), {"--harness-boot", boot_id(), "--set-clock", options_.node.settable_clock ? "yes" : "no",
+                             "--start", start ? "yes" : "no"});
+  std::ranges::transform(words, words.begin(), shell_quoted);
+  auto channel = session_->open("sh -c " + shell_quoted("echo; " + agent_command(join(words, " "))));
   if (!channel) return channel.error();
   channel_.emplace(std::move(channel).value());
   return {};
@@ -340,8 +356,9 @@ Result<void> NodeLink::open_relay(bool start) {
 
 Result<Json> NodeLink::start_keeper() {
   return in_thread<Result<Json>>([this]() -> Result<Json> {
-    if (auto reached = reach(); !reached) return named(reached.error());
-    if (auto opened = open_relay(true); !opened) return named(opened.error());
+    auto opened = options_.sidecar ? start_sidecar() : reach();
+    if (opened && !options_.sidecar) opened = open_relay(true);
+    if (!opened) return named(opened.error());
     auto hello = exchange({{"do", "hello"}, {"id", next_id_++}}, command_limit);
     if (!hello) return named(hello.error());
     keeper_runs_ = true;
@@ -351,6 +368,7 @@ Result<Json> NodeLink::start_keeper() {
 
 // One try over the connection there is, or a new one.
 Result<Json> NodeLink::exchange(const Json& request, Duration limit) {
+  if (options_.sidecar) return options_.sidecar->exchange(request, limit);
   if (auto reached = reach(); !reached) return reached.error();
   if (!channel_) {
     if (auto opened = open_relay(false); !opened) return opened.error();
@@ -410,6 +428,7 @@ Result<void> NodeLink::fetch(const std::string& folder, const std::vector<std::s
   std::error_code error;
   fs::create_directories(to, error);
   std::ofstream(to / "clock.json") << clock << '\n';
+  if (options_.sidecar) return {};  // It has written the log there already.
   const auto listed = ask({{"do", "logs"}, {"folder", folder}, {"files", files}});
   if (!listed) return listed.error();
   for (const auto& [file, size] : listed.value().value("files", std::vector<std::pair<std::string, std::uint64_t>>())) {

@@ -7,6 +7,8 @@
 // node has undone its faults and ended its daemon. A refused login or host key gets no second try, and during a run the
 // node is then lost at once.
 //
+// A member in a container has a Sidecar instead of ssh. Its link has no shell, and cannot connect a second time.
+//
 // Messages name the node and hold no value of a secret variable.
 // Thread rules: any thread may ask; each call waits for the link's thread. open() first, once.
 #pragma once
@@ -66,6 +68,8 @@ struct Swept {
 Swept swept_from(const Json& reply);
 std::vector<Swept> parse_swept(const std::string& lines);
 
+class Sidecar;
+
 struct LinkOptions {
   InventoryNode node;
   std::string state;  // folder on the node
@@ -74,6 +78,7 @@ struct LinkOptions {
   AgentProgram agent;  // connect() replaces it if the node has the other architecture
   int attempts = 5;
   Duration first_pause = std::chrono::milliseconds(200);
+  std::shared_ptr<Sidecar> sidecar = {};
 };
 
 class NodeLink {
@@ -104,6 +109,10 @@ class NodeLink {
   void log_out();
 
   [[nodiscard]] const InventoryNode& node() const { return options_.node; }
+  // Null over ssh.
+  [[nodiscard]] const Sidecar* sidecar() const { return options_.sidecar.get(); }
+  // "ssh admin@10.0.0.1:22", or "pod etcd-0"
+  [[nodiscard]] std::string route() const;
   [[nodiscard]] const std::string& run_id() const { return options_.run_id; }
   // The run's folder on the node. REQUIRES: connect() succeeded.
   [[nodiscard]] std::string folder() const { return folder_of(options_.run_id); }
@@ -125,7 +134,9 @@ class NodeLink {
   Result<Swept> run_on_folder(const std::string& verb, const std::string& folder);
   // In the thread:
   Result<void> reach();
+  [[nodiscard]] std::vector<std::string> keeper_arguments(const char* verb) const;
   Result<void> open_relay(bool start);
+  Result<void> start_sidecar();
   Result<std::string> run(const std::string& command, std::string_view input = {});
   Result<void> send_program(const std::filesystem::path& local, const std::string& there);
   Result<std::vector<Swept>> ready_node();

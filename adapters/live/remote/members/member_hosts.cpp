@@ -12,17 +12,10 @@
 #include "member_machines.hpp"
 #include "member_proof.hpp"
 #include "peer_links.hpp"
+#include "sidecar/sidecar.hpp"
 
 namespace faultline::live::remote {
 namespace {
-
-// A name that does not resolve stays as it is.
-std::string resolved_host(const std::string& host) {
-  for (const int family : {AF_INET, AF_INET6}) {
-    if (std::string address = numeric_address(host, family); !address.empty()) return address;
-  }
-  return host;
-}
 
 bool has_address(const RunningMember& member, const std::string& address) {
   const auto is_it = [wanted = resolved_host(address)](const std::string& host) {
@@ -73,7 +66,18 @@ std::set<std::string> resolve_peers_on(NodeLink& link, const std::vector<Running
 Error shared_host(const NodeName& one, const NodeName& other) {
   return Error::environment(
       fmt::format("{} and {} share a host or an address, so no firewall rule can tell their packets apart", one, other),
-      "use pause, kill or clock-skew, or give each member a host of its own");
+      "if they are in containers with networks of their own, add --via docker, podman or kubectl; otherwise use "
+      "clock-skew, pause or kill");
+}
+
+// What is known of it without an agent.
+MemberHost host_of(const RemoteNode& node) {
+  MemberHost host{.member = node.link.node().name, .login = node.link.route(), .uses_sudo = node.link.node().sudo};
+  if (const Sidecar* sidecar = node.link.sidecar()) {
+    host.has_log = sidecar->has_log();
+    host.liveness_limit = sidecar->facts().liveness_limit;
+  }
+  return host;
 }
 
 class ReachedHosts final : public MemberHosts {
@@ -82,7 +86,17 @@ class ReachedHosts final : public MemberHosts {
   ~ReachedHosts() override { (void)close().ok(); }
 
   Result<void> reach() {
-    if (auto started = start_agents(); !started) return started;
+    auto journal = Leftovers::open(fresh_run_id());
+    if (!journal) return journal.error();
+    journal_ = std::move(journal).value();
+    options_.remote.are_members = true;
+    if (auto reached = options_.remote.via.runtime.empty() ? log_in() : find_sidecars(); !reached) return reached;
+    if (const Sidecar* first = nodes_.front()->link.sidecar();
+        options_.is_survey && first != nullptr && first->facts().keeps_sidecars) {
+      for (const auto& node : nodes_) hosts_.push_back(host_of(*node));
+      return {};
+    }
+    if (auto started = agents_.start(*journal_); !started) return started;
     const auto located = from_each<SurveyedMember>(nodes_, [this](RemoteNode& node) { return locate(node); });
     std::vector<SurveyedMember> members;
     for (const RunningMember& member : options_.members) {
@@ -94,6 +108,11 @@ class ReachedHosts final : public MemberHosts {
     };
     if (auto apart = check_hosts_differ(have_one_host); !apart) return apart;
     const std::vector<PeerLinks> links = find_peer_links(members);
+    // Rules against an address that stands for several members, as behind NAT, would cut the majority too.
+    const auto share_address = [&](std::size_t a, std::size_t b) {
+      return std::ranges::find_first_of(links[a].addresses, links[b].addresses) != links[a].addresses.end();
+    };
+    if (auto apart = check_hosts_differ(share_address); !apart) return apart;
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
       add_host(*nodes_[i], members[i].survey, links[i]);
       if (auto able = check_abilities(*nodes_[i], members[i].survey); !able) return able;
@@ -151,9 +170,12 @@ class ReachedHosts final : public MemberHosts {
     // Whatever fails here, the agents undo and report.
     if (cluster_) (void)cluster_->tear_down().ok();
     auto ended = agents_.end(agents_.leave(), options_.logs);
+    (void)on_each(nodes_, [&](RemoteNode& node) {
+      if (ended && has_logged_in_) (void)remove_agent(node).ok();
+      node.link.log_out();
+      return Result<void>();
+    }).ok();
     journal_.reset();
-    if (ended) (void)on_each(nodes_, [this](RemoteNode& node) { return remove_agent(node); }).ok();
-    for (const auto& node : nodes_) node->link.log_out();
     return ended;
   }
 
@@ -171,15 +193,13 @@ class ReachedHosts final : public MemberHosts {
     return {};
   }
 
-  Result<void> start_agents() {
+  Result<void> log_in() {
     RemoteOptions& remote = options_.remote;
     const auto entries = nodes_for(options_.members, remote.inventory);
     if (!entries) return entries.error();
     remote.inventory.nodes = entries.value();
     remote.inventory.targets[remote.target].takes_over = false;
-    remote.are_members = true;
-    const std::string run_id = fresh_run_id();
-    auto nodes = nodes_of(remote, {}, run_id, LinkOptions().attempts);
+    auto nodes = nodes_of(remote, {}, journal_->run_id(), LinkOptions().attempts);
     if (!nodes) return nodes.error();
     nodes_ = std::move(nodes).value();
     const auto have_one_login = [this](std::size_t a, std::size_t b) {
@@ -187,14 +207,35 @@ class ReachedHosts final : public MemberHosts {
              remote_entry(a).ssh.port == remote_entry(b).ssh.port;
     };
     if (auto apart = check_hosts_differ(have_one_login); !apart) return apart;
-    auto journal = Leftovers::open(run_id);
-    if (!journal) return journal.error();
-    journal_ = std::move(journal).value();
-    const auto connected = agents_.connect();
-    if (connected) return agents_.start(*journal_);
-    if (!connected.error().remedy.empty()) return connected.error();
+    has_logged_in_ = true;
+    auto connected = agents_.connect();
+    if (connected || !connected.error().remedy.empty()) return connected;
     return Error::environment(connected.error().message,
                               "the login has to be root, or to have sudo without a password");
+  }
+
+  Result<void> find_sidecars() {
+    const RemoteOptions& remote = options_.remote;
+    const auto agent = remote.agent.empty() ? find_agent() : agent_at(remote.agent);
+    if (!agent) return agent.error();
+    auto containers = remote.via.runtime == "kubectl" ? find_pods(options_) : find_containers(options_);
+    if (!containers) return containers.error();
+    for (std::size_t i = 0; i < options_.members.size(); ++i) {
+      const RunningMember& member = options_.members[i];
+      const auto log = options_.logs.empty() ? options_.logs : options_.logs / member.name / "daemon.log";
+      const auto sidecar = std::make_shared<Sidecar>(std::move(containers.value()[i]), log, *journal_);
+      const MemberContainer::Facts& facts = sidecar->facts();
+      nodes_.push_back(
+          std::make_unique<RemoteNode>(LinkOptions{.node = {.name = member.name, .client_port = facts.client.port},
+                                                   .state = state_in_sidecar,
+                                                   .run_id = journal_->run_id(),
+                                                   .time_to_live = remote.inventory.time_to_live,
+                                                   .agent = agent.value(),
+                                                   .attempts = 1,
+                                                   .sidecar = sidecar}));
+      container_addresses_.insert(facts.addresses.begin(), facts.addresses.end());
+    }
+    return {};
   }
 
   [[nodiscard]] const InventoryNode& remote_entry(std::size_t member) const {
@@ -205,8 +246,9 @@ class ReachedHosts final : public MemberHosts {
     const InventoryNode& entry = node.link.node();
     const RunningMember& member = *std::ranges::find(options_.members, entry.name, &RunningMember::name);
     const Endpoint endpoint{resolved_host(member.host), member.port};
+    const Sidecar* sidecar = node.link.sidecar();
     const auto reply = node.link.ask({{"do", "locate"},
-                                      {"host", endpoint.host},
+                                      {"host", sidecar == nullptr ? endpoint.host : sidecar->facts().client.host},
                                       {"port", entry.client_port},
                                       {"start", target_of(options_.remote).start},
                                       {"environment", node.environment}});
@@ -214,7 +256,7 @@ class ReachedHosts final : public MemberHosts {
     if (auto proved = prove_member(node.link, endpoint, std::bind_front(options_.is_member_at, member)); !proved)
       return proved.error();
     SurveyedMember found{{node.address, entry.client_port}, member.peers, reply.value().get<agent::MemberSurvey>()};
-    found.resolved = resolve_peers_on(node.link, options_.members);
+    found.resolved = sidecar == nullptr ? resolve_peers_on(node.link, options_.members) : container_addresses_;
     if (entry.names_peer_port) found.listed = {{"", entry.peer_port}};
     const auto listens_there = [&](const Endpoint& peer) {
       constexpr auto port = &agent::MemberSurvey::Socket::second;
@@ -226,7 +268,8 @@ class ReachedHosts final : public MemberHosts {
     return Error::environment(
         fmt::format("node {}: process {} ({}) has the client port but not the peer port {}, so it may be a proxy",
                     entry.name, found.survey.pid, escape_controls(found.survey.program), found.listed.front().port),
-        "give the member's own client-port and peer-port in --inventory");
+        sidecar == nullptr ? "give the member's own client-port and peer-port in --inventory"
+                           : "let the members reach each other directly, not through published ports or a proxy");
   }
 
   void add_host(RemoteNode& node, const agent::MemberSurvey& survey, const PeerLinks& links) {
@@ -238,9 +281,14 @@ class ReachedHosts final : public MemberHosts {
     node.note_limits_of_ipv6();
     // Without it, no table is declared there.
     if (!needs_firewall()) node.hello.erase("filter");
-    const InventoryNode& entry = node.link.node();
-    hosts_.push_back({entry.name, entry.ssh.to_string(), entry.sudo, survey.pid, escape_controls(survey.program),
-                      escape_controls(survey.unit), links.addresses, links.ports, survey.has_control_plane});
+    MemberHost& host = hosts_.emplace_back(host_of(node));
+    host.pid = survey.pid;
+    host.program = escape_controls(survey.program + (survey.container.empty() ? "" : " in " + survey.container));
+    host.unit = escape_controls(survey.unit);
+    host.peer_addresses = links.addresses;
+    host.peer_ports = links.ports;
+    host.has_control_plane = survey.has_control_plane;
+    host.has_log = host.has_log || !survey.unit.empty() || !survey.container.empty();
   }
 
   Result<void> check_abilities(const RemoteNode& node, const agent::MemberSurvey& survey) const {
@@ -257,6 +305,12 @@ class ReachedHosts final : public MemberHosts {
       return refuse("kill",
                     "systemd would leave " + escape_controls(join(survey.bound_units, ", ")) + " stopped (BindsTo)",
                     "use pause");
+    if (!survey.second_supervisor.empty())
+      return refuse("kill",
+                    fmt::format("both {} and the restart policy of its container would start it again, the one "
+                                "replacing the other's process",
+                                escape_controls(survey.second_supervisor)),
+                    "use pause, or remove --restart from that unit");
     if (!survey.unit.empty() || !target_of(options_.remote).start.empty()) return {};
     return refuse("kill", "the member has no systemd service to itself that could start it again",
                   fmt::format("use pause, or give an --inventory with [nodes.{}], and in [targets.{}] a `start` such "
@@ -276,6 +330,8 @@ class ReachedHosts final : public MemberHosts {
   RemoteNodes nodes_;
   std::unique_ptr<Leftovers> journal_;
   Agents agents_{options_.remote, nodes_};
+  bool has_logged_in_ = false;
+  std::set<std::string> container_addresses_;
   std::vector<MemberHost> hosts_;
   std::unique_ptr<LocalCluster> cluster_;
   std::unique_ptr<MajorityWatch> watch_;

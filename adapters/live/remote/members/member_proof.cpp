@@ -64,10 +64,14 @@ Result<void> prove_member(NodeLink& link, const Endpoint& endpoint,
     }
   });
   if (const auto is_same = is_member_at({"127.0.0.1", local_port_of(listener)}); is_same && is_same.value()) return {};
+  const bool is_ssh = link.sidecar() == nullptr;
   return Error::environment(
-      fmt::format("the login {} may lead to another cluster: the server there was not shown to be member {} at {}",
-                  link.node().ssh.to_string(), link.node().name, endpoint.to_string()),
-      "check ~/.ssh/config and --inventory");
+      fmt::format("the {} may lead to another cluster: the server there was not shown to be member {} at {}",
+                  is_ssh ? "login " + link.node().ssh.to_string() : link.route(), link.node().name,
+                  endpoint.to_string()),
+      is_ssh ? "check ~/.ssh/config and --inventory"
+             : "check the runtime's context; for a system other than etcd, give the containers' own addresses as "
+               "endpoints");
 }
 
 }  // namespace faultline::live::remote

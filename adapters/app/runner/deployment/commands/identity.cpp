@@ -66,9 +66,13 @@ Result<void> examine_addresses(live::RunningTarget& target, const live::RunningM
 
 }  // namespace
 
+Error unhealthy_cluster(const std::string& why) {
+  return Error::environment("the cluster is not healthy: " + why, "bring every member back, then run again");
+}
+
 Result<std::vector<live::RunningMember>> list_healthy_members(live::RunningTarget& target) {
   auto members = target.healthy_members();
-  if (!members) return Error::environment("the cluster is not healthy: " + shown_line(members.error().message));
+  if (!members) return unhealthy_cluster(shown_line(members.error().message));
   for (const live::RunningMember& member : members.value()) {
     if (!is_plain_word(member.name) || !is_plain_word(member.host))
       return Error::environment(fmt::format("the name or host of member '{}' is not safe in a command", member.name));

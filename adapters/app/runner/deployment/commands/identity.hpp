@@ -7,6 +7,8 @@
 
 namespace faultline::runner {
 
+Error unhealthy_cluster(const std::string& why);
+
 // As RunningTarget::healthy_members(), if their names and hosts are safe in commands and paths.
 Result<std::vector<live::RunningMember>> list_healthy_members(live::RunningTarget& target);
 

@@ -43,12 +43,29 @@ std::string length_of_group(const RunConfig& config, const std::string& group) {
                      joins_partition ? std::max(usual, usual_fault_time(config.faults, "partition")) : usual);
 }
 
-std::vector<std::string> fault_lines(const RunConfig& config) {
+std::string route_text(const live::remote::Via& via) {
+  if (via.runtime.empty()) return "over SSH";
+  if (via.runtime != "kubectl") return "through " + via.runtime;
+  return shown_line(fmt::format("in the namespace {} of the context {}", via.name_space, via.context));
+}
+
+std::string sidecar_text(const live::remote::Via& via) {
+  const std::string image = via.image.empty() ? "" : " from the image " + shown_line(via.image);
+  const char* const rights = "which runs as root with NET_ADMIN and SYS_PTRACE";
+  if (via.runtime != "kubectl")
+    return fmt::format("Each member gets a sidecar container{}, {}. It is removed afterwards.", image, rights);
+  return fmt::format(
+      "Each pod gets one ephemeral container{}, {}. It ends with the run, but stays in the pod's spec until the pod is "
+      "deleted.",
+      image, rights);
+}
+
+std::vector<std::string> fault_lines(const RunConfig& config, const std::string& route) {
   const FaultConfig& faults = config.faults;
   const std::string cluster = join(config.system.access.urls, ",");
   std::vector<std::string> lines;
   if (faults.schedule) {
-    lines.push_back(fmt::format("Faultline will inject these faults into {}, over SSH:", cluster));
+    lines.push_back(fmt::format("Faultline will inject these faults into {}, {}:", cluster, route));
     for (const Decision& decision : faults.schedule->decisions) {
       const Duration lasts = decision.lasts.value_or(Duration());
       lines.push_back(fmt::format("  at {:g} s, {}: {}",
@@ -58,7 +75,7 @@ std::vector<std::string> fault_lines(const RunConfig& config) {
     return lines;
   }
   lines.push_back(fmt::format(
-      "For {}, Faultline will do this to one member of {} at a time, over SSH:", to_text(config.time_limit), cluster));
+      "For {}, Faultline will do this to one member of {} at a time, {}:", to_text(config.time_limit), cluster, route));
   for (const std::string& group : faults.packages)
     lines.push_back(fmt::format("  {}: {}", length_of_group(config, group), sampled_fault_text(faults, group)));
   if (faults.packages != std::vector<std::string>{"clock"})
@@ -73,7 +90,8 @@ std::vector<std::string> fault_lines(const RunConfig& config) {
 std::string fault_plan(const RunConfig& config) {
   const FaultConfig& faults = config.faults;
   const live::remote::RemoteOptions hosts = config.deployment.hosts.value_or(live::remote::RemoteOptions());
-  std::vector<std::string> lines = fault_lines(config);
+  std::vector<std::string> lines = fault_lines(config, route_text(hosts.via));
+  if (!hosts.via.runtime.empty()) lines.push_back(sidecar_text(hosts.via));
   const auto table = hosts.inventory.targets.find(hosts.target);
   if (faults.has("kill") && table != hosts.inventory.targets.end() && !table->second.start.empty())
     lines.push_back("A killed member is started as root with: " + shown_line(table->second.start));
@@ -99,12 +117,16 @@ std::string host_table(const std::vector<live::remote::MemberHost>& hosts,
   std::vector<std::string> lines;
   for (const live::remote::MemberHost& host : hosts) {
     const bool leads = std::ranges::find(members, host.member, &live::RunningMember::name)->leads;
-    lines.push_back(fmt::format("  {}  ssh {}{}  pid {}, {}  peers use {} port {}{}", host.member, host.login,
-                                host.uses_sudo ? ", sudo" : "", host.pid, host.unit.empty() ? host.program : host.unit,
-                                fmt::join(host.peer_addresses, ","), fmt::join(host.peer_ports, ","),
-                                leads ? "  leader" : ""));
+    std::string line = fmt::format("  {}  {}{}", host.member, host.login, host.uses_sudo ? ", sudo" : "");
+    if (host.pid != 0)
+      line += fmt::format("  pid {}, {}  peers use {} port {}", host.pid, host.unit.empty() ? host.program : host.unit,
+                          fmt::join(host.peer_addresses, ","), fmt::join(host.peer_ports, ","));
+    lines.push_back(leads ? line + "  leader" : line);
   }
   for (const live::remote::MemberHost& host : hosts) {
+    if (host.liveness_limit > Duration())
+      lines.push_back(fmt::format("RISK: Kubernetes restarts {} if a fault makes its liveness probe fail for about {}.",
+                                  host.member, to_text(host.liveness_limit)));
     if (host.has_control_plane)
       lines.push_back(
           fmt::format("RISK: a Kubernetes API server runs beside {}. If it uses only that member, a fault there "

@@ -175,7 +175,12 @@ Result<void> check_faults_in_place(const RunConfig& config) {
   if (faults.has_episodes())
     return Error::bad_input("a schedule of episodes cannot be used with --endpoints",
                             "let faultline start the cluster");
+  const bool has_sidecars = config.deployment.hosts && !config.deployment.hosts->via.runtime.empty();
   for (const std::string& group : faults.packages) {
+    if (has_sidecars && group != "partition" && group != "clock")
+      return Error::bad_input(
+          fmt::format("the fault '{}' cannot be used with --via, which offers only partition and clock-skew", group),
+          "to kill, pause or restart a container or pod, use --actions-file");
     if (auto allowed = check_group_in_place(group); !allowed) return allowed;
   }
   for (const auto& [setting, value] : faults.pinned) {

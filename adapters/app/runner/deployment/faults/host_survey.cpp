@@ -53,7 +53,9 @@ Result<std::unique_ptr<live::remote::MemberHosts>> reach_hosts(const RunConfig& 
                                            .kinds = {config.faults.packages.begin(), config.faults.packages.end()},
                                            .is_member_at = std::bind_front(&live::RunningTarget::is_member_at, &target),
                                            .log_patterns = live::LogPatterns(),
-                                           .logs = logs};
+                                           .logs = logs,
+                                           .proves_by_key = !config.system.is_described,
+                                           .is_survey = logs.empty()};
   options.remote.note = note;
   // Without `awaits-restart`, for which the supervisor would kill a member.
   if (const auto& described = config.system.description)

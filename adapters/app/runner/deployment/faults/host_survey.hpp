@@ -8,7 +8,7 @@
 
 namespace faultline::runner {
 
-// `note` gets what earlier runs had left on the hosts. See MemberHostsOptions for `logs`.
+// `note` gets what earlier runs had left on the hosts. Without a directory for `logs`, it is only a survey.
 Result<std::unique_ptr<live::remote::MemberHosts>> reach_hosts(const RunConfig& config, live::RunningTarget& target,
                                                                const std::vector<live::RunningMember>& members,
                                                                const std::filesystem::path& logs,

@@ -1,6 +1,7 @@
 // The part of the Operator that injects faults in place. Each round passes the same guards as an action.
 #include <fmt/format.h>
 
+#include "deployment/commands/identity.hpp"
 #include "deployment/operator.hpp"
 #include "fault_plan.hpp"
 #include "injector.hpp"
@@ -27,7 +28,7 @@ Result<void> Operator::open_hosts() {
   if (auto begun = hosts.value()->begin(); !begun) return begun;
   record_.identified = members_.size();
   for (const live::remote::MemberHost& host : hosts.value()->hosts()) {
-    if (host.unit.empty()) record_.without_journal.push_back(host.member);
+    if (!host.has_log) record_.without_journal.push_back(host.member);
   }
   const std::scoped_lock lock(mutex_);
   hosts_ = std::move(hosts).value();
@@ -78,8 +79,7 @@ Result<void> Operator::play_rounds() {
 }
 
 Result<void> Operator::inject_faults() {
-  if (const auto served = await_first_service(); !served)
-    return Error::environment("the cluster is not healthy: " + served.error().message);
+  if (const auto served = await_first_service(); !served) return unhealthy_cluster(served.error().message);
   if (auto listed = await_healthy_members(); !listed) return listed;
   if (auto allowed = check_that_it_may_strike(); !allowed) return allowed;
   if (auto allowed = check_all_rounds(config_, members_); !allowed) return allowed;

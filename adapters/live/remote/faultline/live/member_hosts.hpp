@@ -1,4 +1,5 @@
-// MemberHosts: faults on the members of a cluster that stays in service, through the node agents on their hosts.
+// MemberHosts: faults on the members of a cluster that stays in service, through the node agents on their hosts or
+// beside their containers.
 //
 // Thread rules: one owner, except that take_events() may be called from any thread.
 #pragma once
@@ -17,17 +18,21 @@ struct MemberHostsOptions {
   std::function<Result<bool>(const RunningMember&, const Endpoint&)> is_member_at;
   LogPatterns log_patterns;
   std::filesystem::path logs;  // Each member's log goes to a directory below it. Empty: no log is fetched.
+  bool proves_by_key = false;  // is_member_at() recognises a member behind a tunnel.
+  bool is_survey = false;      // No fault will follow, so no pod gets a sidecar, and its process stays unknown.
 };
 
 struct MemberHost {
   NodeName member;
-  std::string login;  // "admin@10.0.0.1:22"
+  std::string login;  // "ssh admin@10.0.0.1:22", "container etcd1" or "pod etcd-0"
   bool uses_sudo = false;
   int pid = 0;
   std::string program, unit;
   std::set<std::string> peer_addresses;
   std::set<std::uint16_t> peer_ports;
   bool has_control_plane = false;  // A Kubernetes API server runs on it.
+  bool has_log = false;
+  Duration liveness_limit{};  // Kubernetes restarts it if its probe fails for so long; zero without a probe.
 };
 
 class MemberHosts {

@@ -16,6 +16,15 @@
 
 namespace faultline::live::remote {
 
+// How the members of a running cluster are reached if they are in containers or pods.
+struct Via {
+  std::string runtime;  // "docker", "podman" or "kubectl"; empty: they are reached by ssh
+  std::string image;    // of the sidecars; empty: chosen for each
+  // These are for kubectl. The last two are needed only where the pod does not show them.
+  std::string context, name_space, container;
+  std::uint16_t port = 0;
+};
+
 struct RemoteOptions {
   Inventory inventory;
   std::string target;                // whose table of the inventory counts: "etcd"
@@ -29,6 +38,7 @@ struct RemoteOptions {
   bool are_members = false;
   // Machines::open() calls it once can() has the hosts' answers, before any service is touched, and fails with its error.
   std::function<Result<void>(const Machines&)> on_reached = {};
+  Via via = {};
 };
 
 std::shared_ptr<Machines> make_machines(RemoteOptions options);

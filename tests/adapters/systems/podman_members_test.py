@@ -1,0 +1,62 @@
+"""--via podman against a project of podman-compose whose members are behind published ports."""
+import shutil
+
+from as_a_user import needs_root
+from own_podman import WithOwnPodman
+from sidecar_claims import SidecarClaims
+
+COMPOSE = 'services:\n' + ''.join(f'''  {name}:
+    image: localhost/etcd
+    ports: ["2379{n}:2379"]
+    user: "1001"
+    read_only: true
+    cap_drop: [ALL]
+    restart: unless-stopped
+    volumes: ["./{name}:/data"]
+    command: /usr/bin/etcd --name {name} --data-dir /data/etcd --listen-client-urls http://0.0.0.0:2379 --advertise-client-urls
+      http://{name}:2379 --listen-peer-urls http://0.0.0.0:2380 --initial-advertise-peer-urls http://{name}:2380
+      --initial-cluster etcd1=http://etcd1:2380,etcd2=http://etcd2:2380,etcd3=http://etcd3:2380
+''' for n in (1, 2, 3) for name in [f'etcd{n}'])
+
+
+@needs_root
+class PublishedPorts(SidecarClaims, WithOwnPodman):
+    members = ['etcd1', 'etcd2', 'etcd3']
+    endpoints = 'http://localhost:23791,http://localhost:23792,http://localhost:23793'
+    run_command = f'faultline run --endpoints {endpoints} --via podman'
+
+    def deploy(self):
+        self.addCleanup(shutil.rmtree, self.folder / 'state/agreed', ignore_errors=True)
+        self.write('shop/docker-compose.yml', COMPOSE)
+        self.sh('cd shop; install -d -o 1001 etcd1 etcd2 etcd3; podman-compose up -d')
+        self.eventually(lambda: self.sh(f'etcdctl --endpoints {self.endpoints} endpoint health', None) is not None and self.code == 0)
+
+    def on_node(self, command, code=0):
+        return self.sh(command, code).strip()
+
+    def url_of(self, member):
+        return f'http://localhost:2379{member[-1]}'
+
+    def pid_of(self, member):
+        return self.on_node(f'podman inspect -f {{{{.State.Pid}}}} shop_{member}_1')
+
+    def restart(self, member):
+        self.sh(f'podman restart shop_{member}_1')
+
+    def expect_no_sidecar(self):
+        self.eventually(lambda: 'faultline' not in self.sh('podman ps -a'), lambda: self.said)
+
+    def test_the_faults_take_effect_and_an_application_loses_nothing(self):
+        self.check_effect_and_no_loss()
+
+    def test_a_cut_and_a_skew_end_when_faultline_and_the_sidecars_are_killed(self):
+        self.check_kill_of_everything()
+
+    def test_the_sidecars_undo_everything_when_faultline_is_killed(self):
+        self.check_kill_of_faultline()
+
+    def test_a_crash_is_a_finding_with_its_log(self):
+        self.check_crash()
+
+    def test_an_orderly_restart_is_no_crash_and_no_pass(self):
+        self.check_orderly_restart()
