@@ -25,6 +25,15 @@ namespace {
 
 namespace fs = std::filesystem;
 
+// By SIGSTOP, or by the freezer of cgroup v2 or v1, as with `docker pause`. A container has its own cgroup mounted, which
+// a sidecar can reach only through the member's root.
+bool is_frozen(pid_t pid) {
+  const std::string cgroup = fmt::format("/proc/{}/root/sys/fs/cgroup/", pid);
+  return read_stat(pid).value_or(ProcessStat()).state == 'T' ||
+         read_proc(cgroup + "cgroup.events").find("frozen 1") != std::string::npos ||
+         read_proc(cgroup + "freezer/freezer.state").starts_with("FROZEN");
+}
+
 Json error_json(const Error& error) { return {{"error", error.message}, {"remedy", error.remedy}}; }
 
 // A folder that may be emptied: absolute, not of the first level, and not somebody's home.
@@ -299,7 +308,7 @@ Result<Json> NodeService::state() {
               {"boot_id", identity.boot_id},
               {"end", daemon_->end()},
               {"unasked", daemon_->ended_unasked()},
-              {"frozen", read_stat(identity.pid).value_or(ProcessStat()).state == 'T'},
+              {"frozen", is_frozen(identity.pid)},
               {"bent", bent},
               {"follows_programs", options_.set_clock || clock_.follows_programs()}};
 }

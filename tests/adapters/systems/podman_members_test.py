@@ -60,3 +60,12 @@ class PublishedPorts(SidecarClaims, WithOwnPodman):
 
     def test_an_orderly_restart_is_no_crash_and_no_pass(self):
         self.check_orderly_restart()
+
+    def test_the_faults_end_when_a_member_of_the_majority_is_paused(self):
+        self.deploy()
+        run = self.amid_faults()
+        self.sh('podman pause shop_etcd3_1')
+        self.addCleanup(self.sh, 'podman unpause --all', None)
+        self.eventually(lambda: '"f":"stop-partition"' in self.read('runs/latest/history.jsonl'))
+        self.sh('podman unpause shop_etcd3_1')
+        self.expect_exit(run, 2, 'etcd3 was frozen')

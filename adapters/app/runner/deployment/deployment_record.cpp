@@ -89,8 +89,9 @@ std::vector<Property> host_properties(const OperatorRecord& operated) {
            .count = crashes.count,
            .unit = "host",
            .evidence = "confirmed it",
-           .lack = operated.has_struck ? "not every host confirmed it; run `faultline doctor --heal`"
-                                       : "none was injected"},
+           .lack = operated.has_struck
+                       ? "not every host confirmed it; run `faultline doctor --heal`, or with --via repeat the run"
+                       : "none was injected"},
           crashes};
 }
 

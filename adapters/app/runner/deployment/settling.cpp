@@ -164,6 +164,11 @@ std::vector<NodeName> Settling::unreported_absences() const {
   return names;
 }
 
+bool Settling::refuses_connections(const NodeName& node) const {
+  const std::scoped_lock lock(mutex_);
+  return unanswered_.contains(node) && shows_no_server(unanswered_.at(node));
+}
+
 Duration Settling::since_last_write() const {
   const std::scoped_lock lock(mutex_);
   return since_last_write_.elapsed();

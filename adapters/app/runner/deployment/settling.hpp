@@ -48,6 +48,8 @@ class Settling {
   [[nodiscard]] std::optional<std::string> absent_member() const;
   // The members that do not serve, except those that the recovery check will report.
   [[nodiscard]] std::vector<NodeName> unreported_absences() const;
+  // Whether the node's last request found no server, as while a member shuts down.
+  [[nodiscard]] bool refuses_connections(const NodeName& node) const;
   // The time since a client's write last succeeded.
   [[nodiscard]] Duration since_last_write() const;
   // How long its last wait for service took, if that was in vain.

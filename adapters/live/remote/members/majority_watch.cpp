@@ -8,7 +8,7 @@ namespace faultline::live::remote {
 
 std::optional<std::string> trouble_in_state(const NodeName& member, const Json& state) {
   if (state.at("state") == NodeDaemon::State::down) return member + " " + state.value("end", "");
-  if (state.value("frozen", false)) return member + " is frozen";
+  if (state.value("frozen", false)) return member + " was frozen";
   return std::nullopt;
 }
 

@@ -63,11 +63,13 @@ std::set<std::string> resolve_peers_on(NodeLink& link, const std::vector<Running
   return {addresses.begin(), addresses.end()};
 }
 
-Error shared_host(const NodeName& one, const NodeName& other) {
+Error shared_host(const NodeName& one, const NodeName& other, bool has_sidecars) {
   return Error::environment(
       fmt::format("{} and {} share a host or an address, so no firewall rule can tell their packets apart", one, other),
-      "if they are in containers with networks of their own, add --via docker, podman or kubectl; otherwise use "
-      "clock-skew, pause or kill");
+      has_sidecars
+          ? "give each container a network of its own, or use only clock-skew"
+          : "if they are in containers with networks of their own, add --via docker, podman or kubectl; otherwise use "
+            "clock-skew, pause or kill");
 }
 
 // What is known of it without an agent.
@@ -187,7 +189,8 @@ class ReachedHosts final : public MemberHosts {
   Result<void> check_hosts_differ(const std::function<bool(std::size_t, std::size_t)>& have_one_host) const {
     for (std::size_t b = 0; needs_firewall() && b < options_.members.size(); ++b) {
       for (std::size_t a = 0; a < b; ++a) {
-        if (have_one_host(a, b)) return shared_host(options_.members[a].name, options_.members[b].name);
+        if (!have_one_host(a, b)) continue;
+        return shared_host(options_.members[a].name, options_.members[b].name, !options_.remote.via.runtime.empty());
       }
     }
     return {};

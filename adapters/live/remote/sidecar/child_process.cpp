@@ -59,7 +59,7 @@ Result<void> ChildProcess::send(std::string_view bytes, Duration limit) {
   for (const Instant until = steady_now() + limit; !bytes.empty();) {
     if (!is_ready_before(stream_, POLLOUT, until)) return failure("read nothing for " + to_text(limit));
     const auto size = ::send(stream_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
-    if (size < 0 && errno != EAGAIN) return failure("has ended");
+    if (size < 0 && errno != EAGAIN) return failure("has closed the connection");
     bytes.remove_prefix(static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
   }
   return {};
@@ -72,7 +72,7 @@ Result<std::string> ChildProcess::read_line(Duration limit) {
     if (!is_ready_before(stream_, POLLIN, until)) return failure("gave no reply within " + to_text(limit));
     std::array<char, 1 << 14> chunk{};
     const auto size = ::recv(stream_.get(), chunk.data(), chunk.size(), MSG_DONTWAIT);
-    if (size <= 0) return failure("has ended");
+    if (size <= 0) return failure("has closed the connection");
     received_.append(chunk.data(), static_cast<std::size_t>(size));
   }
   std::string line = received_.substr(0, received_.find('\n'));

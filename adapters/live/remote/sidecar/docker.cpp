@@ -129,7 +129,9 @@ Result<MemberContainers> find_containers(const MemberHostsOptions& options) {
       return Error::environment(
           fmt::format("no running container of {} has the address, the published port or the name of member {} at {}",
                       via.runtime, member.name, Endpoint{member.host, member.port}.to_string()),
-          fmt::format("check that `{} ps` lists it, for this user and context", via.runtime));
+          fmt::format("check that `{} ps` lists it, for this user and context; for a container on the host's "
+                      "network, leave out --via",
+                      via.runtime));
     if (const auto [other, is_new] = taken.emplace(container, member.name); !is_new)
       return Error::environment(fmt::format("the endpoints of both {} and {} match the container {}", other->second,
                                             member.name, container->name),

@@ -7,8 +7,8 @@
 
 #include <faultline/text.hpp>
 
+#include "adapters/live/local/procfs.hpp"
 #include "adapters/live/local/spawn.hpp"
-#include "adapters/platform/read_file.hpp"
 #include "link/architecture.hpp"
 #include "machines.hpp"
 #include "member_container.hpp"
@@ -55,7 +55,7 @@ Json entry_named(const Json& list, const std::string& name) {
   return found == list.end() ? Json::object() : *found;
 }
 
-// The first of these that fits: the one that the user names, one that declares the port, the default of kubectl.
+// The first of these that fits: the one that the user names, one that declares the port, the pod's default, its only one.
 Json container_in(Json pod, const std::string& wanted, std::uint16_t port) {
   const Json all = pod["spec"]["containers"];
   if (!wanted.empty()) return entry_named(all, wanted);
@@ -65,7 +65,8 @@ Json container_in(Json pod, const std::string& wanted, std::uint16_t port) {
     }
   }
   const Json preferred = pod["metadata"]["annotations"]["kubectl.kubernetes.io/default-container"];
-  return preferred.is_string() ? entry_named(all, preferred) : all.at(0);
+  if (preferred.is_string()) return entry_named(all, preferred);
+  return all.size() == 1 ? all.at(0) : Json::object();
 }
 
 class Pod final : public MemberContainer {
@@ -77,12 +78,18 @@ class Pod final : public MemberContainer {
     for (const Json& entry : pod_["status"]["podIPs"]) facts_.addresses.insert(entry.value("ip", ""));
     const Json container = container_in(pod_, via_.container, facts_.client.port);
     container_ = container.value("name", "");
+    facts_.outlives_container =
+        pod_["spec"].value("shareProcessNamespace", false) || pod_["spec"].value("hostPID", false);
     image_ = container.value("image", "");
     const Json probe = container.value("livenessProbe", Json::object());
     facts_.liveness_limit = std::chrono::seconds(probe.value("periodSeconds", 0) * probe.value("failureThreshold", 0));
   }
 
   Result<void> check(const MemberHostsOptions& options, const RunningMember& member) {
+    if (container_.empty() && via_.container.empty())
+      return Error::environment(
+          fmt::format("{} has several containers, and none declares the port {}", facts_.name, facts_.client.port),
+          "add container=NAME to --with, for the member's container");
     if (container_.empty())
       return Error::environment(fmt::format("{} has no container {}", facts_.name, via_.container), "correct --with");
     if (pod_["metadata"]["annotations"].contains("kubernetes.io/config.mirror"))
@@ -210,10 +217,10 @@ class Pod final : public MemberContainer {
     const auto platform = stream.read_line(kubectl_limit);
     if (!platform) return Error::environment(platform.error().message, "allow `get` and `create` on pods/attach");
     const auto agent = agent_for(platform.value(), program);
-    const auto bytes = agent ? read_file(agent.value()) : agent.error();
-    if (!bytes) return bytes.error();
-    if (auto sent = stream.send(fmt::format("{}\n{}", bytes.value().size(), bytes.value()), pod_start_limit); !sent)
-      return sent;
+    if (!agent) return agent.error();
+    const std::string bytes = read_proc(agent.value());
+    if (bytes.empty()) return Error::environment("cannot read " + agent.value().string());
+    if (auto sent = stream.send(fmt::format("{}\n{}", bytes.size(), bytes), pod_start_limit); !sent) return sent;
     const auto received = stream.read_line(pod_start_limit);
     return received ? Result<void>() : received.error();
   }

@@ -30,6 +30,7 @@ class MemberContainer {
     std::set<std::string> addresses;  // empty on the host's network
     Duration liveness_limit{};        // Kubernetes restarts it if its probe fails for so long; zero without a probe
     bool keeps_sidecars = false;      // One that has ended cannot be removed.
+    bool outlives_container = false;  // The sidecar does, because the PID namespace is the pod's or the host's.
   };
 
   virtual ~MemberContainer() = default;

@@ -43,12 +43,15 @@ Result<Json> Sidecar::ask_agent(const Json& request, Duration limit) {
                             "its faults end by themselves within 3 s; check that nothing stops the sidecar");
 }
 
-// A runtime needs a moment to notice an exit, and to pass on the last lines of a crash.
+// A runtime needs a moment to notice an exit, and to pass on the last lines of a crash. The sidecar ends with the member's
+// container. So if it still answers, a wrapper has outlived the member, and the runtime has no exit to report.
 void Sidecar::await_exit() {
   if (std::exchange(has_awaited_exit_, true)) return;
   const Instant until = steady_now() + std::chrono::seconds(8);
-  for (exit_ = container_->exit(); !exit_ && steady_now() < until; exit_ = container_->exit())
+  for (exit_ = container_->exit(); !exit_ && steady_now() < until; exit_ = container_->exit()) {
     std::this_thread::sleep_for(std::chrono::milliseconds(200));
+    if (!facts().outlives_container && ask_agent({{"do", "state"}}, std::chrono::seconds(1))) return;
+  }
   if (exit_ && !exit_->was_stopped && log_follower_) log_follower_->finish(std::chrono::seconds(3));
 }
 

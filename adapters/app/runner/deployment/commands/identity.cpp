@@ -67,6 +67,7 @@ Result<void> examine_addresses(live::RunningTarget& target, const live::RunningM
 }  // namespace
 
 Error unhealthy_cluster(const std::string& why) {
+  if (interrupts() > 0) return Error::environment("the run was interrupted before its first fault");
   return Error::environment("the cluster is not healthy: " + why, "bring every member back, then run again");
 }
 

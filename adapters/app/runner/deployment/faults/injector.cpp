@@ -33,6 +33,9 @@ bool Injector::has_majority_served() const {
 // The agents do not see a member that fails in another way than by ending, but its clients do.
 std::optional<std::string> Injector::reason_to_heal() const {
   if (auto lifted = hosts_.why_lifted()) return lifted;
+  for (const NodeName& member : untouched_) {
+    if (settling_.refuses_connections(member)) return member + " refused connections";
+  }
   constexpr double operations_without_write = 40;
   const double seconds = std::max(3.0, config_.rate > 0 ? operations_without_write / config_.rate : 0);
   if (!expects_writes_ || !has_majority_served() ||
@@ -102,7 +105,8 @@ Result<void> Injector::play(const FaultRound& round) {
                     service::blindness_under(config_.workload).empty() && config_.silence == Duration();
   why_ended_early_.reset();
   since_last_step_ = {};
-  hosts_.rely_on(round.untouched);
+  untouched_ = round.untouched;
+  hosts_.rely_on(untouched_);
 
   Result<void> outcome;
   round_time_ = {};

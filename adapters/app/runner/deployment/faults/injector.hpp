@@ -54,6 +54,7 @@ class Injector {
   std::multimap<Duration, InForce> in_force_;  // by the time of their end
   bool is_awaiting_majority_ = false;
   Stopwatch since_allowed_;
+  Nodes untouched_;
   bool expects_writes_ = false;
   Stopwatch since_last_step_;
   std::optional<std::string> why_ended_early_;
