@@ -30,5 +30,9 @@ std::vector<std::string> subject(const ReportInput& input);
 std::string minimality(const Anomaly& anomaly);
 // Whether the anomaly is that no order of its operations is legal, and not that they break a rule of a weaker model.
 inline bool is_about_order(const Anomaly& anomaly) { return !anomaly.prefix.empty() || !anomaly.candidates.empty(); }
+// Whether the culprit and the operation that it contradicts are alike, so that either may be the wrong one.
+inline bool blames_both(const Anomaly& anomaly) {
+  return !anomaly.is_culprit_certain && anomaly.contradicted != none && anomaly.name != "stale-read";
+}
 
 }  // namespace faultline::reports

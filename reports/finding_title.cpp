@@ -38,7 +38,7 @@ constexpr TitleRow titles_by_kind[] = {
 
     {"stale-read", "A read returned old data"},
     {"lost-write", "An acknowledged write was lost"},
-    {"inversion", "A read returned older data than an earlier read"},
+    {"inversion", "A read contradicts an earlier read"},
     {"alternating-values", "A value came back more often than it was written"},
     {"non-monotonic", "A key's revision went back"},
     {"never-written", "A read returned a value that was never written"},

@@ -35,7 +35,13 @@ void note_wrong_answer(Finding& finding, const History& history, const Anomaly& 
   if (finding.anomaly != &anomaly && !is_earlier) return;
   finding.time = time;
   finding.nodes.clear();
-  if (std::string node = node_text(history, answer); !node.empty()) finding.nodes.push_back(std::move(node));
+  std::string node = node_text(history, answer);
+  const auto is_of_node = [&](OperationIndex o) {
+    return o < history.operation_count() && node_text(history, o) == node;
+  };
+  const bool is_certain = anomaly.is_culprit_certain || (std::ranges::all_of(anomaly.core, is_of_node) &&
+                                                         std::ranges::all_of(anomaly.context, is_of_node));
+  if (is_certain && !node.empty()) finding.nodes.push_back(std::move(node));
 }
 
 Finding unexplained_violation(const Verdict& verdict) {

@@ -370,14 +370,20 @@ Availability probe_service(const RecoveryPlan& recovery, World& world, const Run
   constexpr Duration wait_for_the_others = std::chrono::seconds(2);
   Loop loop(world, options, detail::watch_for(recovery));
   ServiceProbe probe(recovery.workload, nodes_with_clients(recovery, options), 0);
+  // The history has not begun, so it could not have the writes. Then some node is taken to serve them.
+  if (probe.is_recorded()) probe.skip_writes();
+  const auto seen = [&]() -> Availability {
+    const Availability::Level reads = probe.seen().reads;
+    return probe.is_recorded() ? Availability{reads, std::min(reads, Availability::Level::somewhere)} : probe.seen();
+  };
   const service::StepWait step{"recovery", "the first answers", std::min(recovery.limit, time_for_new_clients)};
   Instant enough = never;
   // Nothing is owed yet, and what the probe has seen is the answer.
   std::ignore = loop.probe(probe, step, [&] {
-    if (enough == never && probe.seen() != Availability()) enough = loop.now() + wait_for_the_others;
+    if (enough == never && seen() != Availability()) enough = loop.now() + wait_for_the_others;
     return probe.shows(probe.most()) || loop.now() >= enough;
   });
-  return probe.seen();
+  return seen();
 }
 
 }  // namespace faultline

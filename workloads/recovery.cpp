@@ -100,7 +100,7 @@ std::optional<Invocation> ServiceProbe::next(Worker worker, Instant now) {
   if (node.name.empty() || now < node.rests_until || (has_read && has_written)) return std::nullopt;
   node.is_writing = has_read || (!has_written && !node.is_writing);
   Invocation probe = node.is_writing ? write_probe(workload_, worker, ++last_value_) : read_probe(workload_, worker);
-  if (is_recorded()) probe.key = workload_.only_key;
+  if (!workload_.only_key.empty()) probe.key = workload_.only_key;
   return probe;
 }
 
@@ -109,8 +109,8 @@ void ServiceProbe::completed(Worker worker, const Event& completion, Instant now
   if (std::exchange(node.release, std::nullopt)) return;  // if it failed, the lease ends the lock
   node.awaits_client = completion.extra.get(silent_client_field) == Value(client_is_starting);
   Attempts& attempts = node.is_writing ? node.writes : node.reads;
-  attempts.succeeded =
-      completion.type == EventType::ok || (is_recorded() && completion.error() == Value("precondition-failed"));
+  const bool is_refused_cas = !workload_.only_key.empty() && completion.error() == Value("precondition-failed");
+  attempts.succeeded = completion.type == EventType::ok || is_refused_cas;
   if (attempts.succeeded) {
     was_redirected_ = was_redirected_ || (completion.node().is_string() && completion.node().as_text() != node.name);
     if (completion.f == "acquire" && !is_proposed(workload_))
@@ -135,9 +135,8 @@ Availability ServiceProbe::seen() const { return {level_of(&Node::reads), level_
 Availability ServiceProbe::most() const {
   // A further write could make replicas exchange what they would otherwise have lost.
   if (only_converges(workload_)) return {Availability::Level::everywhere, Availability::Level::nowhere};
-  return {workload_.objects == Objects::locks || is_recorded() ? Availability::Level::nowhere
-                                                               : Availability::Level::everywhere,
-          Availability::Level::everywhere};
+  const bool can_read = workload_.objects != Objects::locks && workload_.only_key.empty();
+  return {can_read ? Availability::Level::everywhere : Availability::Level::nowhere, Availability::Level::everywhere};
 }
 
 bool ServiceProbe::shows(const Availability& wanted) const {
@@ -185,6 +184,11 @@ Invocation burst_write(const WorkloadInfo& workload, std::int64_t nth, std::size
   if (write.value.is_string())
     write.value = fmt::format("{:0>{}}", write.value.as_text(), std::max<std::size_t>(bytes, 1));
   return write;
+}
+
+std::function<Invocation(std::int64_t, std::size_t)> burst_writes_of(const WorkloadInfo& workload) {
+  if (!workload.has_spare_keys()) return nullptr;
+  return std::bind_front(burst_write, workload);
 }
 
 std::vector<Invocation> reads_of_keys(const WorkloadInfo& workload, const std::vector<Value>& keys) {

@@ -1,5 +1,7 @@
 #include <faultline/workload.hpp>
 
+#include <ranges>
+
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -246,7 +248,7 @@ constexpr WorkloadRow workload_rows[] = {
     {{"set", "set", "additions of unique elements to many sets, and reads of whole sets", Objects::sets, "read|add"},
      use_sets},
     {{"queue", "fifo-queue", "unique elements through many first-in, first-out queues", Objects::queues,
-      "dequeue|enqueue"},
+      "dequeue|enqueue", "", "unordered-queue"},
      use_queues},
     {{"log", "log", "unique messages sent to Kafka-style logs, and polled by offset", Objects::queues, "poll|send"},
      use_logs},
@@ -268,7 +270,7 @@ constexpr WorkloadRow workload_rows[] = {
     {{"write-skew", "txn", "transactions that read both keys of a pair and write one", Objects::transactions, "txn"},
      use_transactions<TransactionShape::write_skew>},
     {{"bank", "bank-total", "transfers between accounts, whose total never changes; none is overdrawn",
-      Objects::accounts, "read|transfer"},
+      Objects::accounts, "read|transfer", "", "bank-total-overdraft|bank|bank-overdraft"},
      use_accounts},
     {{"mvcc", "mvcc", "revisions, ranges, watches and compaction, as etcd has them; the mix is random per seed",
       Objects::revisions, "range|put|delete|transaction|grant|revoke|compact|defragment|watch|begin"},
@@ -306,6 +308,20 @@ Result<WorkloadInfo> find_workload(std::string_view name) {
   const auto row = row_of(name);
   if (!row) return row.error();
   return row.value()->info;
+}
+
+Result<WorkloadInfo> with_model(WorkloadInfo workload, std::string_view model) {
+  if (model.empty() || model == workload.model) return workload;
+  std::string models(workload.model);
+  for (const auto other : std::views::split(workload.other_models, '|')) {
+    models += ", " + std::string(other.begin(), other.end());
+    if (!std::ranges::equal(other, model)) continue;
+    workload.model = std::string_view(other.begin(), other.end());
+    return workload;
+  }
+  return Error::bad_input(fmt::format("the workload {} cannot be checked with the model '{}'", workload.name,
+                                      escape_controls(clip(model, 80))),
+                          "use " + models);
 }
 
 Result<Workload> make_workload(std::string_view name, const WorkloadOptions& options) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <numeric>
+#include <set>
 
 #include <faultline/text.hpp>
 
@@ -12,6 +13,7 @@
 #include "original.hpp"
 #include "recording.hpp"
 #include "registers/alternation.hpp"
+#include "registers/versions.hpp"
 #include "registers/widest.hpp"
 #include "txn/excerpt.hpp"
 
@@ -145,7 +147,8 @@ class Explainer {
   }
 
   void find_class() {
-    Facts::Core shrunk{.operations = anomaly_.core, .since = anomaly_.since, .context = anomaly_.context};
+    Facts::Core shrunk{
+        .operations = anomaly_.core, .since = anomaly_.since, .context = anomaly_.context, .stop = budget_.stop};
     if (prefix_known_ && anomaly_.one_minimal) {
       shrunk.was_right_before = [this](OperationIndex read, EventIndex by) {
         return was_right_before(model_, unbroken_, core_, read, by, engine_, budget_);
@@ -153,15 +156,17 @@ class Explainer {
     }
     const Facts facts(history_, all_, shrunk);
     const bool small = anomaly_.core.size() <= max_classified;
-    if (const auto naming = small ? classify(facts, model_, budget_.stop) : std::nullopt) {
+    if (const auto naming = small ? classify(facts, model_) : std::nullopt) {
       anomaly_.name = naming->name;
       anomaly_.sentence = naming->sentence;
       anomaly_.culprit = naming->culprit;
       anomaly_.contradicted = naming->contradicted;
       anomaly_.gap = naming->gap;
       anomaly_.overlap = naming->overlap;
+      anomaly_.is_culprit_certain = naming->is_culprit_certain && !naming->overlap;
       return;
     }
+    anomaly_.is_culprit_certain = false;
     anomaly_.name = "no-legal-order";
     if (!prefix_known_) {
       const Item& last = last_returned();
@@ -378,6 +383,7 @@ Anomaly explain(const History& history, const ModelView& model, const Items& ite
                 const Engine& engine, const Budget& budget, const Stop& is_overdue) {
   FL_ASSERT(found.kind == VerdictKind::invalid && !items.empty());
   const auto finished = [&](const Core& core, Anomaly anomaly) {
+    anomaly = with_versions_applied(history, items, core, std::move(anomaly));
     return with_recording_remark(history, model, items, core.items, std::move(anomaly), engine, budget);
   };
   // If one timeout is all that runs out, this is an ordinary stale read or inversion, and a small core explains it better.
@@ -401,6 +407,9 @@ std::optional<Anomaly> explain(const History& history, const ModelView& model, c
   const SearchResult suspected{.kind = VerdictKind::invalid, .died_at = excerpt.died_at, .core = excerpt.suspects};
   Shrunk shrunk = shrink_and_name(history, model, excerpt.items, suspected, engine, budget, is_overdue, &excerpt);
   if (is_hard_to_confirm(shrunk) && !budget.stopped()) return std::nullopt;
+  // The excerpt need not have the write that a read returned.
+  if (has_versions(shrunk.core.items) && !budget.stopped())
+    shrunk.anomaly = with_versions_applied(history, excerpt.all_items(), shrunk.core, std::move(shrunk.anomaly));
   return with_recording_remark(history, model, excerpt.items, shrunk.core.items, std::move(shrunk.anomaly), engine,
                                budget, &excerpt);
 }
@@ -408,6 +417,7 @@ std::optional<Anomaly> explain(const History& history, const ModelView& model, c
 Anomaly explain_core(const History& history, const ModelView& model, const Items& items, const Core& core,
                      const Engine& engine, const Budget& budget) {
   Anomaly anomaly = Explainer(history, model, items, core, engine, budget, budget.stop).run();
+  anomaly = with_versions_applied(history, items, core, std::move(anomaly));
   return with_recording_remark(history, model, items, core.items, std::move(anomaly), engine, budget);
 }
 
@@ -419,6 +429,22 @@ Value argument_of(const History& history, OperationIndex operation) {
   return known.is_ok() && known.input.is_null() ? known.output : known.input;
 }
 
+// The sources from before the core's start that can stand in front of it: a cas only behind a write of what it expects.
+std::vector<OperationIndex> earlier_sources(const History& history, const Anomaly& anomaly) {
+  std::vector<OperationIndex> earlier;
+  std::set<Value> stored;
+  for (const OperationIndex source : anomaly.sources) {
+    const bool is_earlier = anomaly.since != none && history.outcome(source) == Outcome::ok &&
+                            history.completed(source) < history.invoked(anomaly.since);
+    const Value argument = argument_of(history, source);
+    const bool is_cas = history.functions()[history.operation_function(source)] == "cas" && argument.is_pair();
+    if (!is_earlier || (is_cas && !stored.contains(argument.as_list()[0]))) continue;
+    stored.insert(is_cas ? argument.as_list()[1] : argument);
+    earlier.push_back(source);
+  }
+  return earlier;
+}
+
 }  // namespace
 
 History minimal_history(const History& history, const Anomaly& anomaly) {
@@ -426,6 +452,7 @@ History minimal_history(const History& history, const Anomaly& anomaly) {
   if (!anomaly.level.empty() || anomaly.revisions) return history;
   enum class Part : std::uint8_t { absent, as_it_was, relaxed };
   std::vector<Part> parts(history.operation_count(), Part::absent);
+  for (const OperationIndex operation : earlier_sources(history, anomaly)) parts[operation] = Part::as_it_was;
   for (const OperationIndex operation : anomaly.core) parts[operation] = Part::as_it_was;
   for (const OperationIndex operation : anomaly.context) parts[operation] = Part::relaxed;
   const OperationIndex other = anomaly.contradicted;

@@ -52,7 +52,7 @@ std::string capital(std::string text) {
 }
 
 Facts::Facts(const History& history, const Items& items, const Core& core)
-    : history_(history), since_(core.since), was_right_before_(core.was_right_before) {
+    : history_(history), since_(core.since), was_right_before_(core.was_right_before), stop_(core.stop) {
   FL_ASSERT(!items.empty());
   const std::uint32_t key = history.key_id(history.invoked(items.front().operation));
   key_ = history.keys()[key];
@@ -88,12 +88,17 @@ Facts::Facts(const History& history, const Items& items, const Core& core)
                      [](const Fact& a, const Fact& b) { return a.invoked < b.invoked; });
 }
 
-const Fact* Facts::since() const {
-  if (since_ == none) return nullptr;
-  const auto it =
-      std::find_if(facts_.begin(), facts_.end(), [&](const Fact& fact) { return fact.operation == since_; });
-  return &*it;
+const std::vector<Fact>& Facts::all() const {
+  constexpr std::size_t least_free_passes = 400, free_visits = 1'000'000;
+  if (++passes_ > least_free_passes + free_visits / facts_.size() && stop_ && stop_()) throw OutOfTime();
+  return facts_;
 }
+
+const Fact& Facts::of(OperationIndex operation) const {
+  return *std::ranges::lower_bound(facts_, history_.invoked(operation), {}, &Fact::invoked);
+}
+
+const Fact* Facts::since() const { return since_ == none ? nullptr : &of(since_); }
 
 std::vector<const Fact*> Facts::core() const {
   std::vector<const Fact*> core;

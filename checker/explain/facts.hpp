@@ -11,6 +11,7 @@
 #include <faultline/history.hpp>
 
 #include "problem.hpp"
+#include "proof/brute_force.hpp"
 
 namespace faultline {
 
@@ -39,12 +40,19 @@ class Facts {
     // See original.hpp. It is empty unless the core was searched: no legal order, but legal ones without any single
     // operation.
     std::function<bool(OperationIndex read, EventIndex by)> was_right_before = {};
+    Stop stop = {};  // see all()
   };
+  struct OutOfTime {};
 
   // `items`: everything prepared for the key.
   Facts(const History& history, const Items& items, const Core& core);
 
-  [[nodiscard]] const std::vector<Fact>& all() const { return facts_; }
+  // A premise passes over all facts a few times for each pair of operations of the core, which is cubic for a large core.
+  // So this throws OutOfTime once `stop` says so. The first passes are free, so that a small core gets its class although
+  // shrinking has used up the time.
+  [[nodiscard]] const std::vector<Fact>& all() const;
+  // REQUIRES: it is an operation of this key.
+  [[nodiscard]] const Fact& of(OperationIndex operation) const;
   // The core's, in order of their return.
   [[nodiscard]] std::vector<const Fact*> core() const;
 
@@ -84,6 +92,8 @@ class Facts {
   Value key_;
   OperationIndex since_;
   std::function<bool(OperationIndex, EventIndex)> was_right_before_;
+  Stop stop_;
+  mutable std::size_t passes_ = 0;
   std::vector<Fact> facts_;  // by invocation
 };
 

@@ -417,6 +417,7 @@ class Recording {
 
   // The sentence blames one operation, but another read of the core may be the wrong one.
   std::string other_read() const {
+    if (anomaly_.is_culprit_certain && !anomaly_.sources.empty()) return "";  // the versions have decided
     for (const Item& read : core_.size() <= most_tried ? std::span<const Item>(core_) : std::span<const Item>()) {
       const bool is_named = read.operation == anomaly_.culprit || read.operation == anomaly_.contradicted;
       if (is_named || read.completed == none || !model_.observer(read.call) || budget_.stopped()) continue;

@@ -25,6 +25,12 @@ std::optional<Value> needed_value(const Call& call) {
   return std::nullopt;
 }
 
+bool has_other_version(const Item& observer, const Item& write) {
+  const bool are_known = observer.version != unversioned && write.version != unversioned;
+  // The version of a cas is the one that it made.
+  return are_known && observer.call.f != "cas" && observer.version != write.version;
+}
+
 class Shrinker {
  public:
   Shrinker(const ModelView& model, const Items& items, const Engine& engine, const Budget& budget, const Focus& focus)
@@ -57,6 +63,8 @@ class Shrinker {
     const bool all_tried = try_singles();
     return result(all_tried);
   }
+
+  [[nodiscard]] bool has_refuted_core() const { return accepted_.has_value(); }
 
  private:
   enum class Answer { accepted, legal, unknown };
@@ -199,7 +207,7 @@ class Shrinker {
   }
 
   // A read of an old value is hard to believe if nobody seems to have written it. Writes that returned before the start
-  // do not make anything legal, so the last one of each such value may be shown.
+  // do not make anything legal, so one of each such value may be shown: that with the read's version, or else the last.
   void show_old_values() {
     if (choice_.since == none || spent()) return;
     std::set<Value> shown{model_.initial};
@@ -213,7 +221,7 @@ class Shrinker {
       std::uint32_t writer = none;
       for (std::uint32_t i = 0; i < items_.size(); ++i) {
         if (is_blind(model_, items_[i].call) && items_[i].call.input == *value &&
-            items_[i].completed < items_[choice_.since].invoked) {
+            items_[i].completed < items_[choice_.since].invoked && !has_other_version(items_[reader], items_[i])) {
           writer = i;
         }
       }
@@ -342,23 +350,26 @@ Core shrink(const ModelView& model, const Items& items, const SearchResult& foun
   if (!found.core.empty()) {
     if (auto core = Shrinker(model, items, engine, budget, focus).run_from(found.core)) return *core;
   }
-  const Items until_death = cut(items, found.died_at);
-  Core core = Shrinker(model, until_death, engine, budget, focus).run();
-  // An engine may have died of what operations in flight were to return later (which token an acquisition will be given): then the cut is
-  // legal, and the whole is not.
-  const SearchResult again = engine(core.items, {.stop = budget.stop, .memory_limit = budget.memory_limit});
-  if (again.kind != VerdictKind::valid) return core;
+  // An engine may have died of what operations in flight were to return later (which token an acquisition will be given):
+  // then the cut is legal, and the whole is not. So a cut counts only once a search has refuted it. A register's engines
+  // never look ahead, and an excerpt is refuted already.
+  const bool is_cut_refuted = model.name == "register" || model.name == "cas-register";
+  const auto shrunk_until = [&](EventIndex last) -> std::optional<Core> {
+    const Items until = cut(items, last);
+    Shrinker shrinker(model, until, engine, budget, focus);
+    Core core = shrinker.run();
+    if (shrinker.has_refuted_core()) return core;
+    const VerdictKind again = engine(core.items, {.stop = budget.stop, .memory_limit = budget.memory_limit}).kind;
+    const bool stands = again == VerdictKind::invalid || (again == VerdictKind::unknown && is_cut_refuted);
+    return stands ? std::optional(std::move(core)) : std::nullopt;
+  };
+  if (auto core = shrunk_until(found.died_at)) return *core;
   // A core that keeps every change should end as soon as those operations have returned.
   EventIndex settled = found.died_at;
   for (const Item& item : items) {
     if (item.invoked < found.died_at && item.completed != none) settled = std::max(settled, item.completed);
   }
-  if (model.keeps_changes) {
-    const Items until_settled = cut(items, settled);
-    core = Shrinker(model, until_settled, engine, budget, focus).run();
-    if (engine(core.items, {.stop = budget.stop, .memory_limit = budget.memory_limit}).kind != VerdictKind::valid)
-      return core;
-  }
+  if (auto core = model.keeps_changes ? shrunk_until(settled) : std::nullopt) return *core;
   return Shrinker(model, items, engine, budget, focus).run();
 }
 

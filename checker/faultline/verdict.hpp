@@ -92,6 +92,10 @@ struct Anomaly {
   std::string cause = {};
   bool has_recording_hint = false;  // the sentence says how the history may have been recorded wrongly
   std::vector<std::pair<OperationIndex, std::uint32_t>> prices = {};  // of the context; see certificate.hpp
+  // False if another operation of the core may be the wrong one just as well. Reports then blame no node.
+  bool is_culprit_certain = true;
+  // The writes that the core's reads returned, as far as recorded versions tell. They need not be part of the proof.
+  std::vector<OperationIndex> sources = {};
 };
 
 // How often a run reached a situation that some bugs need: "watches cancelled", 0.

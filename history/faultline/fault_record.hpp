@@ -70,6 +70,9 @@ struct FaultRecord {
   bool lasted_until_healing = false;  // the stop is a heal-all
   Duration late = {};                 // it came into force this long after its invocation
   Duration missed_by = {};            // the call or frame that it waited for had gone on this long before
+  // Of a partition: the nodes of its grudge, and those that had a role or answered around its start. The node in the
+  // middle of a bridge is in no grudge.
+  std::set<std::string> cluster = {};
 
   [[nodiscard]] bool is_one_of(std::initializer_list<FaultKind> kinds) const {
     return std::ranges::count(kinds, kind) > 0;

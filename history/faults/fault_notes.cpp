@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <ranges>
 #include <set>
 
 #include <faultline/text.hpp>
@@ -94,9 +95,32 @@ class SampledRoles {
     return next == changes->second.begin() ? "" : std::prev(next)->second;
   }
 
+  [[nodiscard]] std::set<std::string> nodes_at(Instant time) const {
+    std::set<std::string> nodes;
+    for (const auto& [node, changes] : changes_) {
+      if (!at(node, time).empty()) nodes.insert(node);
+    }
+    return nodes;
+  }
+
  private:
   std::map<std::string, std::map<Instant, std::string>> changes_;
 };
+
+std::set<std::string> cluster_of(const History& history, const SampledRoles& roles, const FaultRecord& partition) {
+  constexpr std::size_t nearby = 100;  // operations
+  std::set<std::string> nodes = partition.nodes_of_grudge();
+  nodes.merge(roles.nodes_at(partition.start.invoked_at));
+  const auto operations = std::views::iota(OperationIndex{0}, static_cast<OperationIndex>(history.operation_count()));
+  const auto is_earlier = [&](OperationIndex o) { return history.invoked(o) < partition.start.invoked; };
+  const auto next = static_cast<std::size_t>(std::ranges::partition_point(operations, is_earlier) - operations.begin());
+  for (const OperationIndex o :
+       operations | std::views::take(next + nearby) | std::views::drop(next - std::min(next, nearby))) {
+    const Value& node = history.operation_extra(o, "node");
+    if (history.outcome(o) != Outcome::fail && !node.is_null()) nodes.insert(note_text(node));
+  }
+  return nodes;
+}
 
 class FaultNoteReader {
  public:
@@ -325,6 +349,7 @@ std::vector<FaultRecord> fault_records(const History& history) {
     for (const auto& [node, dropped] : grudge.is_map() ? grudge.as_map() : std::span<const Value::Entry>()) {
       for (const Value& other : note_list(dropped)) fault.grudge[note_text(node)].insert(note_text(other));
     }
+    if (!fault.grudge.empty()) fault.cluster = cluster_of(history, roles, fault);
     for (const std::string& node : victim_names(fault)) fault.victims[node] = roles.at(node, fault.start.invoked_at);
   }
   return records;

@@ -28,7 +28,7 @@ EventIndex last_answer_of(const History& history, const Anomaly& anomaly) {
 ReadAnalysis with_misses_of(const History& history, const std::vector<Anomaly>& anomalies, ReadAnalysis reads) {
   const auto completion = [&](const WrongRead& wrong) { return history.completed(wrong.read); };
   for (const Anomaly& anomaly : anomalies) {
-    if (!is_about_missed_write(anomaly) || anomaly.contradicted == none) continue;
+    if (!is_about_missed_write(anomaly) || !anomaly.is_culprit_certain || anomaly.contradicted == none) continue;
     const EventIndex known = history.completed(anomaly.contradicted);
     const auto later = std::ranges::upper_bound(reads.wrong, last_answer_of(history, anomaly), {}, completion);
     const bool is_traced = std::any_of(reads.wrong.begin(), later, [&](const WrongRead& wrong) {
@@ -44,6 +44,9 @@ ReadAnalysis with_misses_of(const History& history, const std::vector<Anomaly>& 
   }
   return reads;
 }
+
+// Either of two reads may be the wrong one, so the circumstances of one of them are no cause.
+bool is_disagreement(const Anomaly& anomaly) { return anomaly.name == "inversion" && !anomaly.is_culprit_certain; }
 
 class CauseNamer {
  public:
@@ -65,7 +68,8 @@ class CauseNamer {
       if (leaders_.contains(group_of(burst)) || ++attempts[group_of(burst)] > most_attempts) continue;
       auto proof = proof_for(burst);
       if (!proof) continue;
-      const bool is_only_inversion = class_of(*proof, burst) != class_of_cause(*proof, burst);
+      const bool is_only_inversion =
+          is_disagreement(*proof) || class_of(*proof, burst) != class_of_cause(*proof, burst);
       const auto stale = is_only_inversion ? stale_read_like(burst) : std::nullopt;
       leaders_.emplace(group_of(burst), stale ? *stale : described(std::move(*proof), burst));
     }
@@ -81,7 +85,7 @@ class CauseNamer {
       } else if (const auto leader = leaders_.find(group_of(*burst)); leader == leaders_.end()) {
         leaders_.emplace(group_of(*burst), described(std::move(anomaly), *burst));
       } else if (const Anomaly& first = leader->second; first.key != anomaly.key) {
-        anomaly.name = class_of(anomaly, *burst);
+        if (!is_disagreement(anomaly)) anomaly.name = class_of(anomaly, *burst);
         const bool is_told_by_class = first.cause.empty() && first.name == anomaly.name;
         if (!is_told_by_class) anomaly.cause = reported_cause(first);
         repeats.push_back(std::move(anomaly));
@@ -243,6 +247,7 @@ class CauseNamer {
     const auto prepend = [&](const std::string& sentence) {
       if (!sentence.empty()) anomaly.sentence = sentence + " " + anomaly.sentence;
     };
+    if (is_disagreement(anomaly)) return anomaly;
     const WrongRead& wrong = burst.first();
     std::string cause = burst.cause(history_);
     if (cause.empty()) cause = class_of_cause(anomaly, burst);

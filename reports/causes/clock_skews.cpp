@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <map>
 #include <set>
 
 #include "history/base/long_durations.hpp"
@@ -210,6 +211,30 @@ std::string advice_for_skews(const std::vector<InjectedSkew>& skews, const Findi
          "wrong, have a majority confirm each read.";
 }
 
+// Steps add up, and an earlier one may have stayed. A node whose clock was off by another amount gets its own entry.
+std::vector<InjectedSkew> with_offsets_at(Instant time, const std::vector<InjectedSkew>& skews,
+                                          const std::vector<ClockOffset>& offsets) {
+  std::vector<InjectedSkew> measured;
+  for (const InjectedSkew& skew : skews) {
+    std::map<Duration, std::set<std::string>> by_offset;
+    for (const std::string& node : skew.nodes) {
+      Duration offset = skew.by;
+      for (const ClockOffset& at : offsets) {
+        if (at.time <= time && at.node == node && at.wall == (skew.clock != "mono"))
+          offset = std::chrono::milliseconds(std::llround(std::clamp(at.seconds, -9e9, 9e9) * 1e3));
+      }
+      const bool differs = std::chrono::abs(offset - skew.by) > std::chrono::abs(skew.by) / 20 && offset != Duration();
+      by_offset[skew.is_step() && skew.ended >= time && differs ? offset : skew.by].insert(node);
+    }
+    for (const auto& [offset, nodes] : by_offset) {
+      InjectedSkew& one = measured.emplace_back(skew);
+      one.by = offset;
+      one.nodes = nodes;
+    }
+  }
+  return measured;
+}
+
 void name_skews(Finding& finding, std::vector<InjectedSkew> skews, std::optional<double> max_drift) {
   constexpr std::size_t most_named = 3;
   std::ranges::stable_sort(skews, std::greater(), [&](const InjectedSkew& skew) {
@@ -222,6 +247,7 @@ void name_skews(Finding& finding, std::vector<InjectedSkew> skews, std::optional
   for (const InjectedSkew& skew : skews) {
     // The end of a step ahead is a step back, which may be what did the harm.
     const bool was_set_back = !is_in_force && skew.is_step() && skew.by > Duration();
+    if (std::ranges::count(finding.skews, described_skew(skew).clause, &Finding::ClockSkew::clause) > 0) continue;
     clauses.push_back(finding.skews.emplace_back(described_skew(skew)).clause +
                       (was_set_back ? " and then stepped back" : ""));
   }
@@ -244,9 +270,11 @@ std::vector<Finding> with_clock_skews_named(const ReportInput& input, std::vecto
   if (findings.empty()) return findings;
   const std::vector<InjectedSkew> all = injected_skews(*input.history);
   if (all.empty()) return findings;
+  const std::vector<ClockOffset> offsets = clock_offsets(*input.history);
   for (Finding& finding : findings) {
     if (auto skews = skews_behind(input, all, finding); !skews.empty())
-      name_skews(finding, std::move(skews), input.run ? input.run->max_clock_drift : std::nullopt);
+      name_skews(finding, with_offsets_at(finding.time, skews, offsets),
+                 input.run ? input.run->max_clock_drift : std::nullopt);
   }
   return findings;
 }

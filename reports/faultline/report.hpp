@@ -59,7 +59,7 @@ struct ClockOffset {
   std::string node;
   Instant time{};
   double seconds = 0;
-  bool wall = true;  // false: only the monotonic clock, which stamps no log
+  bool wall = true;  // false: the monotonic clock, which stamps no log
 };
 // In order of time; empty for a history whose notes tell none, or without times.
 std::vector<ClockOffset> clock_offsets(const History& history);
@@ -226,6 +226,8 @@ std::string render_html(const ReportInput& input);
 using ReportSink = std::function<void(std::string_view)>;
 void write_html(const ReportInput& input, const ReportSink& sink);
 std::string render_markdown(const ReportInput& input);
+// The same for a run whose other files have been deleted.
+std::string markdown_without_commands(std::string_view markdown);
 std::string render_badge(const ReportInput& input);  // SVG
 std::string render_junit(const ReportInput& input);
 // Workflow commands of GitHub Actions: at most 10 `::error` lines, worst first, the tenth "and N more". A valid verdict

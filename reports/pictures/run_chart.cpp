@@ -173,9 +173,12 @@ std::vector<RunChart::Skew> chart_skews(const History& history, const ChartAxis&
         {axis.at(offset.time), std::clamp(seconds, -most_seconds, most_seconds)});
   }
   std::vector<RunChart::Skew> skews;
-  for (auto& [of, points] : by_clock) {
+  for (const auto& [of, points] : by_clock) {
     const auto& [node, is_wall] = of;
-    for (RunChart::Skew& skew : skews_of_clock(node, std::move(points))) {
+    // One line stands for both clocks of a node if they never differ.
+    if (const auto wall = by_clock.find({node, true}); !is_wall && wall != by_clock.end() && wall->second == points)
+      continue;
+    for (RunChart::Skew& skew : skews_of_clock(node, points)) {
       const double seconds = std::abs(skew.peak.seconds);
       const Duration amount(std::llround((seconds > 100 ? std::round(seconds) : seconds) * 1e9));
       skew.label = fmt::format("{} {}{}{}", outside(node, 40), is_wall ? "" : "monotonic ",

@@ -35,6 +35,7 @@ struct RunChart {
   };
   struct SkewPoint {
     double at = 0, seconds = 0;
+    bool operator==(const SkewPoint&) const = default;
   };
   // A time in which one clock was ahead, or behind.
   struct Skew {

@@ -1,5 +1,7 @@
 #include "timeline.hpp"
 
+#include "facts.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -68,6 +70,7 @@ class Layout {
     for (const OperationIndex o : anomaly_.context) {
       if (exists(o) && context_.insert(o).second) operations_.push_back(o);
     }
+    std::ranges::copy_if(anomaly_.sources, std::back_inserter(operations_), exists);
     // A contradicted operation that failed is no part of the core: it had no effect. It is shown all the same.
     if (anomaly_.contradicted != none && exists(anomaly_.contradicted)) operations_.push_back(anomaly_.contradicted);
     std::sort(operations_.begin(), operations_.end());
@@ -197,7 +200,7 @@ class Layout {
       const OperationIndex o = box.operation;
       box.outcome = history_.outcome(o);
       box.context = context_.contains(o);
-      box.culprit = o == anomaly_.culprit;
+      box.culprit = o == anomaly_.culprit || (o == anomaly_.contradicted && blames_both(anomaly_));
       box.open = !ends(o);
       box.x = axis.x(begin(o));
       box.width = std::max(minimum_box, (box.open ? t_.right : axis.x(end(o))) - box.x);

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "faults.hpp"
+#include "history/base/long_durations.hpp"
 
 namespace faultline {
 
@@ -22,6 +23,8 @@ std::optional<double> number(const Value& value) {
 }
 
 std::string node_name_of(const Value& key) { return key.is_string() ? std::string(key.as_text()) : key.to_string(); }
+
+bool is_jump(const Value& parameters) { return parameters.get("change") == Value("jump"); }
 
 class Offsets {
  public:
@@ -55,6 +58,8 @@ class Offsets {
   }
 
  private:
+  using NodeClock = std::pair<std::string, bool>;  // a node, and whether it is its wall clock
+
   // A monotonic clock that is ahead runs slowly until only `remaining` is left of its offset.
   struct Slew {
     Instant from, until;
@@ -69,15 +74,6 @@ class Offsets {
     if (std::max(time, slew.from) >= slew.until) return add(node, slew.until, slew.remaining, /*wall=*/false);
     const double done = std::chrono::duration<double>(std::max(time, slew.from) - slew.from) / (slew.until - slew.from);
     add(node, time, slew.seconds + done * (slew.remaining - slew.seconds), /*wall=*/false);
-  }
-
-  // A fault on both clocks reports the larger of their offsets, which may be what is left of an earlier fault.
-  bool is_wall_offset(const Value& fault, const std::string& node, Instant asked, bool is_end) {
-    const Value& clock = fault.get("parameters").get("clock");
-    if (clock != Value("both")) return clock != Value("mono");
-    if (is_end) return began_on_slew_.erase(node) == 0;
-    if (slews_.contains(node) && slews_.at(node).until > asked) began_on_slew_.insert(node);
-    return !began_on_slew_.contains(node);
   }
 
   void add(const std::string& node, Instant time, double seconds, bool wall) {
@@ -95,52 +91,72 @@ class Offsets {
 
   // A fault of ours that began or ended: the clock changed between the asking and now.
   void note(const Value& fault, Instant asked) {
-    const Value& done = fault.get("done");
-    const Value& skewed = done.get("skewed");
+    const Value& skewed = fault.get("done").get("skewed");
     if (!skewed.is_map()) return;
-    const Value& healed = done.get("healed");
-    for (const auto& [node, skew] : skewed.as_map()) {
-      const auto off = number(skew);
-      if (!off) continue;
-      const std::string name = node_name_of(node);
-      const double seconds = *off / milliseconds_per_second;
-      const bool wall = is_wall_offset(fault, name, asked, healed.is_list());
-      if (!wall) end_slew(name, asked);
-      // Only a jump keeps its size, so only of those it is known what remains when another fault ends.
-      const Value& parameters = fault.get("parameters");
-      std::multimap<Value, double>& jumps = jumps_[{name, wall}];
-      if (!healed.is_list()) {
-        const double before = last_[{name, wall}];
-        const bool is_jump = parameters.get("change") == Value("jump");
-        if (is_jump && jumps.size() < most_jumps) jumps.emplace(parameters, seconds - before);
-        add(name, asked, before, wall);
-        // The rest of the time is spent on waiting for the node to read its clock.
-        add(name, is_jump && now_ > asked ? asked + Duration(1) : now_, seconds, wall);
-        continue;
+    const Value& clock = fault.get("parameters").get("clock");
+    for (const auto& [key, skew] : skewed.as_map()) {
+      const auto milliseconds = number(skew);
+      if (!milliseconds) continue;
+      const std::string node = node_name_of(key);
+      if (clock == Value("mono") || clock == Value("both")) end_slew(node, asked);
+      for (const auto& [wall, seconds] : offsets_by_clock(fault, node, *milliseconds / milliseconds_per_second)) {
+        if (fault.get("done").get("healed").is_list()) {
+          note_end(fault, {node, wall}, asked, seconds);
+        } else {
+          note_start(fault.get("parameters"), {node, wall}, asked, seconds);
+        }
       }
-      add(name, asked, seconds, wall);
-      const auto list = healed.as_list();
-      if (std::find(list.begin(), list.end(), node) == list.end()) continue;
-      jumps.extract(parameters);
-      double remaining = 0;
-      for (const auto& [other, size] : jumps) remaining += size;
-      const auto slews = number(done.get("slewing_ms").get(name));
-      if (wall || !slews) add(name, now_, remaining, wall);
-      if (!slews || restarted_.contains(name)) continue;
-      end_slew(name, now_);
-      add(name, now_, seconds, /*wall=*/false);
-      slews_[name] = {now_, now_ + Duration(static_cast<std::int64_t>(*slews * 1e6)), seconds, wall ? 0 : remaining};
     }
   }
 
+  // A fault on both clocks reports only the larger of their offsets. The other clock has moved by as much.
+  std::map<bool, double> offsets_by_clock(const Value& fault, const std::string& node, double seconds) {
+    const Value& clock = fault.get("parameters").get("clock");
+    if (clock != Value("both")) return {{clock != Value("mono"), seconds}};
+    const double wall = last_[{node, true}], mono = last_[{node, false}];
+    const bool is_of_wall = seconds < 0 ? wall <= mono : wall >= mono;
+    double moved = seconds - (is_of_wall ? wall : mono);
+    // A slew goes on during a jump, so there the difference says nothing about the other clock.
+    if (const Value& by = fault.get("parameters").get("by"); is_jump(fault.get("parameters")) && wall != mono) {
+      const auto step = parse_clock_step(by.is_string() ? by.as_text() : "");
+      if (!step) return {{is_of_wall, seconds}};
+      moved = fault.get("done").get("healed").is_list() ? 0 : std::chrono::duration<double>(*step).count();
+    }
+    return {{true, is_of_wall ? seconds : wall + moved}, {false, is_of_wall ? mono + moved : seconds}};
+  }
+
+  void note_start(const Value& parameters, const NodeClock& clock, Instant asked, double seconds) {
+    const auto& [node, wall] = clock;
+    const double before = last_[clock];
+    // Only a jump keeps its size, so only of those it is known what remains when another fault ends.
+    if (is_jump(parameters) && jumps_[clock].size() < most_jumps) jumps_[clock].emplace(parameters, seconds - before);
+    add(node, asked, before, wall);
+    // The rest of the time is spent on waiting for the node to read its clock.
+    add(node, is_jump(parameters) && now_ > asked ? asked + Duration(1) : now_, seconds, wall);
+  }
+
+  void note_end(const Value& fault, const NodeClock& clock, Instant asked, double seconds) {
+    const auto& [node, wall] = clock;
+    add(node, asked, seconds, wall);
+    const auto is_node = [&](const Value& healed) { return node_name_of(healed) == clock.first; };
+    if (std::ranges::none_of(fault.get("done").get("healed").as_list(), is_node)) return;
+    jumps_[clock].extract(fault.get("parameters"));
+    double remaining = 0;
+    for (const auto& [other, size] : jumps_[clock]) remaining += size;
+    const auto slews = number(fault.get("done").get("slewing_ms").get(node));
+    if (wall || !slews) return add(node, now_, remaining, wall);
+    if (restarted_.contains(node)) return;
+    add(node, now_, seconds, /*wall=*/false);
+    slews_[node] = {now_, now_ + Duration(static_cast<std::int64_t>(*slews * 1e6)), seconds, remaining};
+  }
+
   const History& history_;
-  using NodeClock = std::pair<std::string, bool>;  // a node, and whether it is its wall clock
   Instant now_{};
   std::map<Value, Instant> asked_;  // by the id of the scheduled fault, since those overlap
   std::map<NodeClock, double> last_;
   std::map<NodeClock, std::multimap<Value, double>> jumps_;  // in force, by their parameters
   std::map<std::string, Slew> slews_;                        // by node
-  std::set<std::string> began_on_slew_, restarted_;          // the latter by the current note
+  std::set<std::string> restarted_;                          // by the current note
   std::vector<ClockOffset> points_;
 };
 

@@ -24,7 +24,7 @@ std::string name_of(const Value& value) {
 
 // "n1 | n2 n3" when the nodes fall apart into groups, else empty.
 std::string groups_text(const FaultRecord& fault) {
-  std::set<std::string> left = fault.nodes_of_grudge();
+  std::set<std::string> left = fault.cluster;
   std::vector<std::vector<std::string>> groups;
   while (!left.empty()) {
     std::vector<std::string> group{*left.begin()};
@@ -50,6 +50,43 @@ std::string groups_text(const FaultRecord& fault) {
     for (const std::string& node : group) text += (text.empty() ? "" : " ") + outside(node, 40);
   }
   return text;
+}
+
+constexpr std::size_t most_links_named = 5;
+
+struct CutLink {
+  std::string from, to;
+  bool is_one_way = false;
+
+  [[nodiscard]] std::string text() const { return from + (is_one_way ? "→" : "–") + to; }
+};
+
+std::vector<CutLink> cut_links(const FaultRecord& partition) {
+  std::vector<CutLink> links;
+  for (const auto& [receiver, senders] : partition.grudge) {
+    for (const std::string& sender : senders) {
+      const bool is_mutual = partition.grudge.contains(sender) && partition.grudge.at(sender).contains(receiver);
+      if (!is_mutual) links.push_back({outside(sender, 40), outside(receiver, 40), true});
+      if (is_mutual && receiver < sender) links.push_back({outside(receiver, 40), outside(sender, 40)});
+    }
+  }
+  return links;
+}
+
+// "n1–n3, n2→n4", or "6 links"
+std::string links_text(const std::vector<CutLink>& links) {
+  if (links.size() > most_links_named) return counted(links.size(), "link");
+  std::string text;
+  for (const CutLink& link : links) text += (text.empty() ? "" : ", ") + link.text();
+  return text;
+}
+
+std::string links_in_words(const std::vector<CutLink>& links) {
+  if (links.empty()) return "some links were cut";
+  if (links.size() > 1) return (links.size() > most_links_named ? "" : "the links ") + links_text(links) + " were cut";
+  const CutLink& link = links.front();
+  return link.is_one_way ? fmt::format("the link from {} to {} was cut one way", link.from, link.to)
+                         : fmt::format("the link between {} and {} was cut", link.from, link.to);
 }
 
 // "delay 4s, loss 0.2"
@@ -84,7 +121,7 @@ std::string fault_amount(const FaultRecord& fault) {
 
 std::string fault_target(const FaultRecord& fault) {
   if (fault.kind == FaultKind::mark) return show_key(fault.asked, 80);
-  std::string text = groups_text(fault);
+  std::string text = cut_of(fault) == Cut::some_links ? links_text(cut_links(fault)) : groups_text(fault);
   if (fault.grudge.empty()) {
     for (const auto& [node, role] : fault.victims) text += (text.empty() ? "" : " ") + outside(node, 40);
   }
@@ -111,6 +148,8 @@ FaultBand band_of(const FaultRecord& fault) {
     if (undone.is_string()) band.undone = outside(undone.as_text(), 400);
   }
   band.cut = cut_of(fault);
+  // A node is cut off only from others that are not.
+  if (band.cut == Cut::some_links || band.affected == fault.cluster) band.links = links_in_words(cut_links(fault));
   band.was_unread = fault.stop.done.get("unread").is_list() && fault.count("clock_reads") == 0;
   band.holds_syncs = fault.kind == FaultKind::kill && !fault.parameter("hold").is_null();
   band.has_undone_entries = fault.count("undone_entries") > 0;
@@ -131,15 +170,13 @@ std::string ending_word(const FaultBand& band) {
 }  // namespace
 
 Cut cut_of(const FaultRecord& partition) {
-  // The node in the middle of a bridge is not in its grudge.
-  if (groups_text(partition).empty() || partition.parameter("shape") == Value("bridge")) return Cut::some_links;
+  if (groups_text(partition).empty()) return Cut::some_links;
   const auto hears = [&](const std::string& receiver, const std::string& sender) {
     return !partition.grudge.contains(receiver) || !partition.grudge.at(receiver).contains(sender);
   };
-  const std::set<std::string> nodes = partition.nodes_of_grudge();
   bool receives = false, sends = false;
   for (const auto& [victim, role] : partition.victims) {
-    for (const std::string& other : nodes) {
+    for (const std::string& other : partition.cluster) {
       if (partition.victims.contains(other) && partition.connects(victim, other)) continue;
       receives |= hears(victim, other);
       sends |= hears(other, victim);
@@ -280,7 +317,7 @@ std::string FaultBand::start_in_words() const {
 
 std::string FaultBand::in_words() const {
   if (kind == FaultKind::mark) return "“" + target + "”";
-  if (kind == FaultKind::partition && (affected.empty() || cut == Cut::some_links)) return "some links were cut";
+  if (kind == FaultKind::partition && !links.empty()) return links;
   if (kind_name == "gate") return "a test took control of the messages";
   const char* const role = hits_leader && affected.size() == 1 ? "the leader " : "";
   const std::string who = affected.empty() ? "a node" : role + node_names(affected);

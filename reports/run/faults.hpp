@@ -27,7 +27,7 @@ std::set<std::string> restarted_for_clocks(const History& history);
 struct FaultBand {
   FaultKind kind = FaultKind::other;
   std::string kind_name;           // "partition", escaped
-  std::string target;              // "n1 | n2 n3", "n1", "bridge"; may be empty
+  std::string target;              // "n1 | n2 n3", "n1", "n2–n3"; may be empty
   std::set<std::string> affected;  // nodes whose lanes are tinted, as recorded
   EventIndex from = 0;
   EventIndex to = none;    // none: still on at the end
@@ -41,6 +41,7 @@ struct FaultBand {
   bool has_undone_entries = false;  // it undid the creation, renaming or removal of a file
   EventIndex undone_at = none;      // by then its end had taken effect
   Cut cut = Cut::some_links;
+  std::string links = {};    // "the link between n2 and n3 was cut"; empty if a partition is told by its victims
   bool was_unread = false;   // a skew of a clock that no node read until it ended
   bool holds_syncs = false;  // a power loss before which the node ran for a while without completing a sync
 

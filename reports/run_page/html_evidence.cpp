@@ -158,7 +158,11 @@ void write_legend(HtmlWriter& html, const History& history, const Anomaly& anoma
   entry("✓", "ok");
   if (open) entry("?", "outcome unknown: may take effect later, or never");
   if (failed) entry("–", "failed: no effect");
-  entry("✗", is_about_order(anomaly) ? "cannot be linearized" : "the wrong answer");
+  if (blames_both(anomaly)) {
+    entry("✗", "one of these two is wrong");
+  } else {
+    entry("✗", is_about_order(anomaly) ? "cannot be linearized" : "the wrong answer");
+  }
   if (!anomaly.context.empty())
     entry("dimmed", "context, not counted: checked as if it might have happened at any time after it began");
   html.close("ul");

@@ -184,7 +184,7 @@ StepPicture picture_of_story(std::span<const std::string> story, const SpaceTime
     // A partition is a step of no node in particular.
     const std::string subject(stored::story_step(story[step.number - 1]).cut_off);
     if (step.node.empty() && std::ranges::count(end.nodes, subject) > 0)
-      drawn.rows.push_back({DrawnKind::event, {subject}, "cut off"});
+      drawn.rows.push_back({DrawnKind::event, {subject}, "links cut"});
     if (previous != nullptr) {
       for (PictureRow& row : simulated_arrows(end, previous->time, step))
         picture.steps[previous->number - first - 1].rows.push_back(std::move(row));

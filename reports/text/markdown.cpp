@@ -132,7 +132,13 @@ std::string revision_table(const RevisionView& view) {
   return text;
 }
 
+constexpr std::string_view reproduce_heading = "\n### Reproduce\n\n";
+
 }  // namespace
+
+std::string markdown_without_commands(std::string_view markdown) {
+  return std::string(markdown.substr(0, markdown.rfind(reproduce_heading)));
+}
 
 std::string render_markdown(const ReportInput& input) {
   const std::vector<Finding> found = findings(input);
@@ -145,7 +151,7 @@ std::string render_markdown(const ReportInput& input) {
   std::string commands_text;
   for (const Command& command : commands(input))
     commands_text += command.line + (command.note.empty() ? "" : "  # " + command.note) + "\n";
-  const std::string reproduce = commands_text.empty() ? "" : "\n### Reproduce\n\n" + block(commands_text);
+  const std::string reproduce = commands_text.empty() ? "" : std::string(reproduce_heading) + block(commands_text);
   std::vector<std::string> parts;
   if (!found.empty() && found.front().anomaly != nullptr) {
     const Anomaly& anomaly = *found.front().anomaly;

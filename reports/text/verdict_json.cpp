@@ -106,7 +106,13 @@ void write_anomaly(JsonWriter& json, const History& history, const Anomaly& anom
   write_key_value(json, anomaly.key).key("sentence").string(spoken(anomaly.sentence));
   if (!anomaly.cause.empty()) json.key("cause").string(anomaly.cause);
   if (anomaly.culprit != none) json.key("culprit").number(anomaly.culprit);
+  if (!anomaly.is_culprit_certain) json.key("culprit_is_certain").boolean(false);
   if (anomaly.contradicted != none) json.key("contradicted").number(anomaly.contradicted);
+  if (!anomaly.sources.empty()) {
+    json.key("sources").open_list(true);
+    for (const OperationIndex source : anomaly.sources) json.number(source);
+    json.close();
+  }
   if (anomaly.gap) json.key("gap_ns").integer(anomaly.gap->count());
   json.key("one_minimal").boolean(anomaly.one_minimal);
   if (!anomaly.doubt.empty()) json.key("doubt").string(anomaly.doubt);
@@ -419,6 +425,7 @@ std::string render_verdict_json(const ReportInput& input) {
   json.key("reason").text_or_null(plainly_valid ? "" : contradiction(input));
   json.key("vacuous").boolean(!input.vacuous.empty());
   json.key("untested").boolean(shows_nothing(input));
+  if (input.verdict) json.key("search_verdict").string(to_string(searched(*input.verdict)));
   if (!input.unwritten.empty()) {
     json.key("unwritten").open_list();
     for (const std::string& file : input.unwritten) json.string(spoken(file));

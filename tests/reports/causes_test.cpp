@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "history/base/long_durations.hpp"
+
 namespace faultline {
 namespace {
 
@@ -83,10 +85,13 @@ class ScriptedCluster {
   // `parameters` is JSON. The node has looked at its clock, unless it is `unread`.
   ScriptedCluster& skew(const char* f, const char* node, const char* parameters, bool is_unread = false) {
     const Value unread = is_unread ? Value::list({node}) : Value();
-    const Value fault = Value::map({{"kind", "clock"},
-                                    {"nodes", Value::list({node})},
-                                    {"parameters", parse_json(parameters).value()},
-                                    {"done", Value::map({{"skewed", Value::map({{node, 1}})}, {"unread", unread}})}});
+    const Value by = parse_json(parameters).value().get("by");
+    const std::int64_t offset_ms = by.is_null() ? 1 : parse_clock_step(by.as_text())->count() / 1'000'000;
+    const Value fault =
+        Value::map({{"kind", "clock"},
+                    {"nodes", Value::list({node})},
+                    {"parameters", parse_json(parameters).value()},
+                    {"done", Value::map({{"skewed", Value::map({{node, offset_ms}})}, {"unread", unread}})}});
     for (const EventType type : {EventType::invoke, EventType::info})
       record({.type = type, .process = nemesis_process, .f = f, .value = fault});
     return *this;

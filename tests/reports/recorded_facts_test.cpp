@@ -36,7 +36,7 @@ TEST_F(RecordedFacts, OnlyAPartitionInBothDirectionsCutsANodeOff) {
   for (const auto& [grudge, words] : {std::pair(R"({"n1":["n2","n3"],"n2":["n1"],"n3":["n1"]})", "n1 was cut off"),
                                       {R"({"n1":["n2","n3"]})", "the links to n1 were cut one way"},
                                       {R"({"n2":["n1"],"n3":["n1"]})", "the links from n1 were cut one way"},
-                                      {R"({"n1":["n2"],"n3":["n1"]})", "some links were cut"}}) {
+                                      {R"({"n1":["n2"],"n3":["n1"]})", "the links n2→n1, n1→n3 were cut"}}) {
     history_ = {};
     fault(1, "start-partition", std::string(R"({"kind":"partition","grudge":)") + grudge + "}");
     EXPECT_EQ(fault_bands(history_).at(0).in_words(), words);
@@ -46,7 +46,7 @@ TEST_F(RecordedFacts, OnlyAPartitionInBothDirectionsCutsANodeOff) {
 TEST_F(RecordedFacts, ABridgeCutsNoNodeOff) {
   fault(1, "start-partition",
         R"({"kind":"partition","grudge":{"n1":["n2"],"n2":["n1"]},"parameters":{"shape":"bridge"}})");
-  EXPECT_EQ(fault_bands(history_).at(0).in_words(), "some links were cut");
+  EXPECT_EQ(fault_bands(history_).at(0).in_words(), "the link between n1 and n2 was cut");
 }
 
 TEST_F(RecordedFacts, ACrashPointIsNotDatedAsIfItHadFiredAtItsStartOrEnd) {

@@ -55,6 +55,7 @@ std::vector<SystemEvent> events_after(const Serves& serves, Availability before 
 
 TEST(Recovery, EveryWorkloadIsProbedWithItsOwnFunctionsAndNoProbeIsRecorded) {
   for (const WorkloadInfo& workload : workloads()) {
+    if (!workload.has_spare_keys()) continue;
     SCOPED_TRACE(workload.name);
     ScriptedWorld before = world_where([](Process, const Event&) { return true; });
     RecoveryPlan recovery = recovery_of(workload.name);
@@ -69,6 +70,19 @@ TEST(Recovery, EveryWorkloadIsProbedWithItsOwnFunctionsAndNoProbeIsRecorded) {
     EXPECT_TRUE(run({.recovery = recovery}, after, {.concurrency = 6}).history.empty());
     EXPECT_EQ(after.dispatched.size(), 6U);
   }
+}
+
+TEST(Recovery, EveryTransferOfAProbeIsRecorded) {
+  ScriptedWorld before = world_where([](Process, const Event&) { return true; });
+  RecoveryPlan recovery = recovery_of("bank");
+  recovery.before = probe_service(recovery, before, {.concurrency = 6});
+  EXPECT_EQ(recovery.before, (Availability{all_nodes, Availability::Level::somewhere}));
+  EXPECT_EQ(std::ranges::count(before.dispatched, "transfer", &Event::f), 0);
+
+  ScriptedWorld after = world_where([](Process, const Event&) { return true; });
+  const History history = run({.recovery = recovery}, after, {.concurrency = 6}).history;
+  EXPECT_GT(std::ranges::count(after.dispatched, "transfer", &Event::f), 0);
+  EXPECT_EQ(history.operation_count(), after.dispatched.size());
 }
 
 // As a live run has it.

@@ -53,6 +53,10 @@ class ServiceProbe {
   std::optional<Invocation> next(Worker worker, Instant now);
   void completed(Worker worker, const Event& completion, Instant now);
 
+  // No node is asked to write, and all count as having done so.
+  void skip_writes() {
+    for (Node& node : nodes_) node.writes.succeeded = true;
+  }
   // The node is not asked any more.
   void dismiss(Worker worker) { nodes_.at(static_cast<std::size_t>(worker)).name.clear(); }
 
@@ -60,8 +64,8 @@ class ServiceProbe {
   // Whether at least this much was seen.
   [[nodiscard]] bool shows(const Availability& wanted) const;
   [[nodiscard]] bool holds_a_lock() const;
-  // Its operations use the only object, and so belong in the history.
-  [[nodiscard]] bool is_recorded() const { return !workload_.only_key.empty(); }
+  // Its writes change what is checked, and so belong in the history.
+  [[nodiscard]] bool is_recorded() const { return !workload_.has_spare_keys(); }
   // Whether the last probe of some node was not sent, because its client program was still starting.
   [[nodiscard]] bool awaits_a_client() const;
   // The most that this workload's probes can show: a lock cannot be read.
@@ -93,6 +97,8 @@ class ServiceProbe {
 // The nth write of a run's bursts. Like a probe it is not recorded, and touches no key of the workload. A value that is a
 // string is padded to `bytes`.
 Invocation burst_write(const WorkloadInfo& workload, std::int64_t nth, std::size_t bytes);
+// That function for a workload. A burst is not recorded, so it is null unless the workload has spare keys.
+std::function<Invocation(std::int64_t, std::size_t)> burst_writes_of(const WorkloadInfo& workload);
 
 // Operations of the workload's kind that read these keys.
 std::vector<Invocation> reads_of_keys(const WorkloadInfo& workload, const std::vector<Value>& keys);

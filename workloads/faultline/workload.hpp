@@ -80,6 +80,10 @@ struct WorkloadInfo {
       functions;  // that a client has to know, separated by '|'; the first can be done on a key that nobody has used
   // The key of all operations if the system is one object. Nothing may then change it without being recorded.
   std::string_view only_key = {};
+  std::string_view other_models = {};  // that can check its history too, separated by '|'
+
+  // Whether a write to a key of its own leaves the checked state alone. If not, every write must be in the history.
+  [[nodiscard]] constexpr bool has_spare_keys() const { return only_key.empty() && objects != Objects::accounts; }
 };
 
 struct Workload {
@@ -96,6 +100,8 @@ std::function<Generator(const History&)> final_reads_for(const Workload& workloa
 std::span<const WorkloadInfo> workloads();
 // Bad input: an unknown name, with its nearest match.
 Result<WorkloadInfo> find_workload(std::string_view name);
+// The workload with another of its models; as it is if `model` is empty. Bad input: it has no such model.
+Result<WorkloadInfo> with_model(WorkloadInfo workload, std::string_view model);
 
 // Bad input: an unknown name (with its nearest match), options out of range.
 Result<Workload> make_workload(std::string_view name, const WorkloadOptions& options);

@@ -1,13 +1,16 @@
 #include "engine.hpp"
 
+#include <faultline/report.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <chrono>
 
 #include "adapters/live/leftovers/mounts.hpp"
+#include "adapters/platform/read_file.hpp"
 #include "ledger/run_options.hpp"
 
 namespace faultline::campaign {
@@ -185,6 +188,17 @@ bool CampaignEngine::after_step(Job& job, const EndedJob& ended) {
 
 bool CampaignEngine::room() const { return free_bytes(folder_.path()) > 2 * working_bytes_; }
 
+// Their commands are left out, since those name the files that are about to be deleted.
+void CampaignEngine::keep_summary(const fs::path& run, const fs::path& to) {
+  if (const auto summary = read_file(run / "summary.md"))
+    (void)write_file(to / "summary.md", markdown_without_commands(summary.value())).ok();
+  const auto text = read_file(run / "verdict.json");
+  auto verdict = nlohmann::ordered_json::parse(text ? text.value() : "", nullptr, /*allow_exceptions=*/false);
+  if (!verdict.is_object()) return;
+  verdict["commands"] = nlohmann::json::array();
+  (void)write_file(to / "verdict.json", verdict.dump(2) + "\n").ok();
+}
+
 // Failures and retried runs keep everything, as long as there is room; what is expected may take half of it. What passed keeps its summary.
 void CampaignEngine::keep(Job& job) {
   std::error_code ignored;
@@ -203,11 +217,7 @@ void CampaignEngine::keep(Job& job) {
     job.record.measured.directory = kept.lexically_relative(folder_.path()).string();
     return;
   }
-  if (!job.directory.empty()) {
-    for (const char* name : {"verdict.json", "summary.md"}) {
-      fs::rename(fs::path(job.directory) / name, base / name, ignored);
-    }
-  }
+  if (!job.directory.empty()) keep_summary(job.directory, base);
   for (fs::directory_iterator at(base, ignored), last; !ignored && at != last; at.increment(ignored)) {
     if (at->is_directory(ignored)) (void)live::remove_tree(at->path()).ok();
   }

@@ -106,6 +106,7 @@ class CampaignEngine {
   // Records and removes the job. After the pool has stopped it stays, to be done anew when the campaign resumes.
   void finish(Job& job);
   void keep(Job& job);
+  static void keep_summary(const std::filesystem::path& run, const std::filesystem::path& to);
   // A live failure may never come again: it is on the disk before it is made smaller, and a campaign that goes on begins with that.
   void remember(const Job& job);
   bool recall(Job& job);

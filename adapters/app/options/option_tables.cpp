@@ -222,6 +222,7 @@ std::vector<OptionSpec> fault_and_check_options() {
       {"keep-going", flag, "", "", "with --online: report the finding, and run to the end", "", rare, run_only,
        no_runs},
       with_role(consistency_option(), rare, hunt_too),
+      {"model", text, "MODEL", "", "another model of the workload, such as bank-total-overdraft for bank", ""},
       {"messages", flag, "", "", "read the messages between the nodes, and check Raft's rules on them", "", rare,
        hunt_too, outside_suite},
       with_role(model_program_option("your own model or properties, a program that may also propose the operations"),

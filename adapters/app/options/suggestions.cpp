@@ -259,8 +259,9 @@ std::string advice_for_value(const VerbSpec& verb, const OptionSpec& option, std
 std::string advice_for_argument(const VerbSpec& verb, std::string_view word, const OptionSpec* previous) {
   if (previous != nullptr && previous->kind == OptionKind::flag && parse_flag(word).has_value())
     return fmt::format("--{0} takes no value after a space: write --{0}={1}", previous->name, word);
-  const bool is_item = previous != nullptr && previous->kind == OptionKind::list &&
-                       (has_choice(previous, word) || word.find("://") != std::string_view::npos);
+  const bool is_item =
+      previous != nullptr && previous->kind == OptionKind::list &&
+      (has_choice(previous, with_usual_names(*previous, word)) || word.find("://") != std::string_view::npos);
   if (is_item) return fmt::format("separate the values of --{} by commas, without spaces", previous->name);
   if (find_option(verb, "system") != nullptr && is_description(word))
     return did_you_mean("--system " + shell_word(word));

@@ -104,7 +104,7 @@ inline constexpr Synonyms value_synonyms[] = {
     {"kill", "sigkill kill-9 stop start-stop"},
     {"rolling", "restart reboot sigterm"},
     {"pause", "sigstop freeze suspend hang hammer-time"},
-    {"clock", "time skew drift bump strobe"},
+    {"clock", "time skew clockskew drift bump strobe"},
     {"membership", "member members reconfig reconfiguration"},
     {"packet", "latency delay loss drop slow flaky netem"},
     {"power", "lazyfs"},

@@ -132,7 +132,7 @@ class LiveRun {
                                            .events = std::move(events),
                                            .nemesis_limit = std::chrono::seconds(1),
                                            .stops_preparing = std::move(stops_preparing),
-                                           .burst_write = std::bind_front(burst_write, config_.workload),
+                                           .burst_write = burst_writes_of(config_.workload),
                                            .most_prepared = workers,
                                            .value_size = config_.value_size});
   }

@@ -102,7 +102,7 @@ bool can_check_deletes(const systems::Description& system, const std::string& co
 
 bool takes_load_faults(const WorkloadInfo& workload) {
   return !are_held(workload.objects) && workload.objects != Objects::revisions && !is_proposed(workload) &&
-         workload.only_key.empty();
+         workload.has_spare_keys();
 }
 
 std::size_t preload_value_size(const RunConfig& config) {

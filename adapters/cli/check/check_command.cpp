@@ -88,6 +88,17 @@ bool was_run_with_program(const std::filesystem::path& history) {
   return options && options.value().find("\nmodel-program = ") != std::string::npos;
 }
 
+// A run's history is checked as the run checked it. Its model program is started only for the run's directory, not for
+// a file that happens to lie in one.
+Settings with_options_of_run(const Settings& given, const std::string& argument) {
+  const auto history = history_file(argument);
+  const std::filesystem::path file = history ? history.value() : "";
+  if (file.filename() != "history.jsonl") return given;
+  const auto run = Settings::from_file(*find_verb("run"), (file.parent_path() / "run.toml").string());
+  if (!run || (run.value().given("model-program") && file == argument)) return given;
+  return with_model_of_run(given, run.value());
+}
+
 // A program that fails is an error, unless that would hide a violation.
 Result<void> add_properties_of_program(ReportInput& input, const Settings& given, Console& console) {
   if (!given.given("model-program") && was_run_with_program(input.source))
@@ -276,8 +287,9 @@ int check_command(const Settings& settings, Console& console) {
     const std::string& path = paths.front();
     if (interrupts() > 0) break;
     if (histories.size() > 1 && !console.json()) console.result(path + "\n");
-    auto checked = within_memory([&] { return check_one(paths, settings, console); },
-                                 [&]() -> Result<Checked> { return without_memory(path, settings, console); });
+    const Settings options = paths.size() == 1 ? with_options_of_run(settings, path) : settings;
+    auto checked = within_memory([&] { return check_one(paths, options, console); },
+                                 [&]() -> Result<Checked> { return without_memory(path, options, console); });
     if (!checked) {
       if (histories.size() == 1) return fail(checked.error(), console);
       console.error(checked.error().to_string());

@@ -1,5 +1,7 @@
 #include "model_option.hpp"
 
+#include <faultline/workload.hpp>
+
 #include <fmt/format.h>
 
 #include "adapters/app/model/command.hpp"
@@ -35,6 +37,16 @@ Result<void> check_model_options(const Settings& settings) {
   }
   const auto words = model::words_of(settings.text("model-program"));
   return words ? Result<void>() : words.error();
+}
+
+Settings with_model_of_run(Settings given, const Settings& run) {
+  if (!given.given("consistency") && !given.given("model") && run.given("consistency"))
+    given.set("consistency", run.text("consistency"));
+  if (given.given("model") || given.given("model-program")) return given;
+  if (run.given("model-program")) given.set("model-program", model_command(run));
+  const std::string_view usual = find_workload(run.text("workload")).value().model;
+  given.set("model", run.given("model") ? run.text("model") : std::string(usual));
+  return given;
 }
 
 std::filesystem::path model_directory(const Settings& run) {

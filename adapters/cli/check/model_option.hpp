@@ -12,6 +12,9 @@ namespace faultline::cli {
 // named beside the program, they lack --model-program, so that this model gives the verdict that it would give alone.
 Settings settings_of_model(Settings given);
 
+// The options with the model and the consistency level of a run, unless they name others.
+Settings with_model_of_run(Settings given, const Settings& run);
+
 // Bad input if the options of `check` or `shrink` name a model program and something that only other models take.
 Result<void> check_model_options(const Settings& settings);
 

@@ -63,8 +63,13 @@ runner::FaultConfig faults_in(const Settings& settings) {
   return faults;
 }
 
+Result<WorkloadInfo> workload_of(const Settings& settings) {
+  return with_model(find_workload(settings.text("workload")).value(), canonical_model(settings.text("model")));
+}
+
 // All that needs no file.
 runner::RunConfig plain_config(const Settings& settings, std::string system_name) {
+  const auto workload = workload_of(settings);
   const Limits limits = limits_of(settings, "check-time-limit", Stopwatch());
   runner::RunConfig config{
       .system = {.name = std::move(system_name),
@@ -88,7 +93,7 @@ runner::RunConfig plain_config(const Settings& settings, std::string system_name
                 .keeps_going = settings.flag("keep-going"),
                 .model_program = model_command(settings),
                 .reads_messages = settings.flag("messages")},
-      .workload = find_workload(settings.text("workload")).value(),
+      .workload = (workload ? workload : find_workload(settings.text("workload"))).value(),
       .seed = settings.number("seed"),
       .concurrency = settings.number("concurrency"),
       .keys = settings.number("keys"),
@@ -280,6 +285,7 @@ Result<runner::RunConfig> configure_system(Settings& settings, const Schedule* s
     return settled.error();
 
   runner::RunConfig config = plain_config(settings, described ? described->system.name : name_of_target(settings));
+  if (const auto workload = workload_of(settings); !workload) return workload.error();
   runner::SystemConfig& system = config.system;
   if (lacks_partitions && system.network != live::NetworkKind::proxy)
     config.faults.missing.push_back(runner::missing_fault("partition", lack_of_namespaces()));

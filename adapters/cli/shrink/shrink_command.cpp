@@ -19,8 +19,6 @@
 #include "commands.hpp"
 #include "reports/properties/program_properties.hpp"
 
-#include <faultline/workload.hpp>
-
 namespace faultline::cli {
 
 namespace {
@@ -46,13 +44,7 @@ Result<Source> source_of(const Settings& settings) {
   if (!run) return run.error();
   source.history = directory.value().file("history.jsonl").string();
   if (source.out.empty()) source.out = directory.value().file("minimal.jsonl").string();
-  const bool names_model = settings.given("model") || settings.given("model-program");
-  if (!names_model && run.value().given("model-program"))
-    source.settings.set("model-program", model_command(run.value()));
-  if (!names_model)
-    source.settings.set("model", std::string(find_workload(run.value().text("workload")).value().model));
-  if (!settings.given("consistency") && run.value().given("consistency"))
-    source.settings.set("consistency", run.value().text("consistency"));
+  source.settings = with_model_of_run(settings, run.value());
   if (!settings.given("format")) source.settings.set("format", "jsonl");
   return source;
 }

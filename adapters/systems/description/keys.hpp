@@ -189,6 +189,10 @@ inline constexpr ReferenceRow description_keys[] = {
     {"[actions.NAME]", "on", "`\"any\"` (the default), `\"leader\"`, `\"follower\"`, or the name of a node"},
     {"[actions.NAME]", "stops",
      "Another node, which is killed first and restarted when the fault ends. Use it to fence a primary for a failover"},
+    {"[actions.NAME]", "exits",
+     "`true` if the action makes its node exit, as a failpoint does. That is no finding, and the node is restarted "
+     "when "
+     "the fault ends. If it still runs then and there is no `undo`, it is killed first"},
     {"[actions.NAME]", "within",
      "The time allowed for each step. Default: 10 s. No other fault begins or ends meanwhile"},
     {"[client]", "run", "The client program. Each worker has one process for each node that it uses"},

@@ -68,6 +68,7 @@ std::vector<Action> read_actions(Section section, const ProbeScope& scope, bool 
     Section table = section.section(name);
     action.on = table.text("on", {}, action.on);
     action.stops = table.text("stops");
+    action.exits = table.flag("exits");
     action.run = read_steps(table, "run", scope);
     action.undo = read_steps(table, "undo", scope);
     action.limit = table.duration("within", action.limit);

@@ -299,6 +299,7 @@ class StartedTarget final : public live::ClusterTarget, public HasClients, publi
                                   }};
     if (!action.undo.empty())
       prepared.undo = [this, &action, node] { return perform(action.undo, node, action.limit); };
+    prepared.exits = action.exits;
     if (stopped > 0) prepared.stops = cluster_->places()[stopped - 1].name;
     return prepared;
   }

@@ -7,6 +7,11 @@
 
 namespace faultline {
 
+std::string stale_read_sentence(const Facts& facts, const Fact& read, const Fact& write) {
+  return fmt::format("{}, although {} the read began.", capital(facts.saw(read)),
+                     facts.had_completed_before(write, read));
+}
+
 std::string inversion_sentence(const Facts& facts, const Fact& newer, const Fact& older) {
   return fmt::format("{}; {} {} read the older {}{} ({}).", capital(facts.saw(newer)),
                      facts.apart(newer.returned, older.invoked, "later"), facts.who(older), shown(older.call.output),
@@ -24,13 +29,13 @@ bool knows_all(const Facts& facts, std::initializer_list<std::string_view> funct
 }
 
 // With appends the premises are about texts.
-std::optional<Naming> classify_kv(const Facts& facts, const Value& initial, const Stop& stop) {
+std::optional<Naming> classify_kv(const Facts& facts, const Value& initial) {
   const auto any = [&](auto&& property) {
     return std::any_of(facts.all().begin(), facts.all().end(),
                        [&](const Fact& fact) { return !fact.failed() && property(fact.call); });
   };
   const bool has_appends = any([](const Call& call) { return call.f == "append"; });
-  auto as_register = has_appends ? std::nullopt : classify_register(facts, initial, stop);
+  auto as_register = has_appends ? std::nullopt : classify_register(facts, initial);
   if (!has_appends && !(as_register && as_register->name == "never-written")) return as_register;
   const bool other = any([](const Call& call) {
     const Value& text = call.f == "get" ? call.output : call.input;
@@ -41,15 +46,13 @@ std::optional<Naming> classify_kv(const Facts& facts, const Value& initial, cons
   return has_appends || (as_text && as_text->name == "failed-write") ? as_text : as_register;
 }
 
-}  // namespace
-
-std::optional<Naming> classify(const Facts& facts, const ModelView& view, const Stop& stop) {
+std::optional<Naming> classify_by_model(const Facts& facts, const ModelView& view) {
   const std::string_view model = view.name;
   const Value& initial = view.initial;
   const auto known = [&](std::initializer_list<std::string_view> functions) { return knows_all(facts, functions); };
   if (model == "register" || model == "cas-register")
-    return known({"read", "write", "cas"}) ? classify_register(facts, initial, stop) : std::nullopt;
-  if (model == "kv") return known({"get", "put", "append", "cas"}) ? classify_kv(facts, initial, stop) : std::nullopt;
+    return known({"read", "write", "cas"}) ? classify_register(facts, initial) : std::nullopt;
+  if (model == "kv") return known({"get", "put", "append", "cas"}) ? classify_kv(facts, initial) : std::nullopt;
   if (model == "mutex") return known({"acquire", "release"}) ? classify_mutex(facts, initial) : std::nullopt;
   if (model == "set") return known({"add", "remove", "read", "contains"}) ? classify_set(facts, initial) : std::nullopt;
   if (model == "counter") return known({"add", "inc", "dec", "read"}) ? classify_counter(facts, initial) : std::nullopt;
@@ -64,6 +67,16 @@ std::optional<Naming> classify(const Facts& facts, const ModelView& view, const 
   if (model == "fencing") return classify_tokens(facts, initial);
   if (model == "lease") return classify_lease(facts);
   return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<Naming> classify(const Facts& facts, const ModelView& model) {
+  try {
+    return classify_by_model(facts, model);
+  } catch (const Facts::OutOfTime&) {
+    return std::nullopt;
+  }
 }
 
 }  // namespace faultline

@@ -22,14 +22,14 @@ struct Naming {
   OperationIndex contradicted = none;
   std::optional<Duration> gap;
   std::optional<std::pair<EventIndex, EventIndex>> overlap;
+  bool is_culprit_certain = true;  // see Anomaly
 };
 
-// None if no premise holds, or if the history has functions that the premises do not know. For a large core of a
-// register, it is also the result once `stop` says so.
-std::optional<Naming> classify(const Facts& facts, const ModelView& model, const Stop& stop = {});
+// None if no premise holds, if the history has functions that the premises do not know, or if the facts' time is over.
+std::optional<Naming> classify(const Facts& facts, const ModelView& model);
 
 // The parts, by kind of object; each REQUIRES a model of that kind. `initial` is as in ModelOptions.
-std::optional<Naming> classify_register(const Facts& facts, const Value& initial, const Stop& stop);
+std::optional<Naming> classify_register(const Facts& facts, const Value& initial);
 std::optional<Naming> classify_append(const Facts& facts, const Value& initial);
 std::optional<Naming> classify_mutex(const Facts& facts, const Value& initial);
 std::optional<Naming> classify_set(const Facts& facts, const Value& initial);
@@ -45,6 +45,8 @@ std::optional<Naming> classify_fenced_mutex(const Facts& facts, const Value& ini
 std::optional<Naming> classify_tokens(const Facts& facts, const Value& initial);
 std::optional<Naming> classify_lease(const Facts& facts);
 
+// "Client 1 read 1 (line 6), although write 2 by client 0 (line 4) had completed 1 ms before the read began."
+std::string stale_read_sentence(const Facts& facts, const Fact& read, const Fact& write);
 // "Client 1 read 2 (line 5); 1 ms later client 2 read the older 1 (line 7)."
 std::string inversion_sentence(const Facts& facts, const Fact& newer, const Fact& older);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "element_trace.hpp"
+#include "explain/registers/versions.hpp"
 #include "premises.hpp"
 
 namespace faultline::read_analysis {
@@ -35,13 +36,15 @@ ReadAnalysis analyse_register(const KeyOperations& key, const Value& absent) {
     if (to != stored(call.input.as_list()[0])) trace.add_write(item, to);
   }
   trace.start();
+  const RecordedVersions versions(key.items);
   ReadAnalysis analysis;
   for (const Item* item : by_completion(key.items)) {
     const Call& call = item->call;
     if (call.f == "cas" && call.failed) {
       trace.refuse(*item, stored(call.input.as_list()[0]));
     } else if (call.f == "cas" || call.f == "read" || call.f == "get") {
-      const auto reading = trace.read(*item, stored(call.f == "cas" ? call.input.as_list()[0] : call.output));
+      const Value seen = stored(call.f == "cas" ? call.input.as_list()[0] : call.output);
+      const auto reading = versions.missed_by(*item) ? trace.read_stale(*item, seen) : trace.read(*item, seen);
       const OperationIndex newest = reading.is_certain ? trace.write(reading.version).operation : none;
       analysis.sources.push_back({item->operation, reading.version, newest});
     }

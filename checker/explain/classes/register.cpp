@@ -25,37 +25,10 @@ bool is_read(const Fact& fact) { return fact.call.f == "read" || fact.call.f == 
 bool is_cas(const Fact& fact) { return fact.call.f == "cas"; }
 using premises::before;
 
-// A premise takes a few passes over the key for each pair of operations of the core, which is cubic for a large core. The
-// first passes are made even if the time is up, so that a small core gets its class although shrinking has used it all.
-class PassBudget {
- public:
-  PassBudget(const Facts& facts, const Stop& stop)
-      : stop_(stop), free_passes_(least_passes + free_visits / facts.all().size()) {}
-
-  // Whether there is time for another pass. Once there is not, it stays so.
-  bool take() {
-    if (free_passes_ > 0) {
-      --free_passes_;
-    } else {
-      is_spent_ = is_spent_ || (stop_ && stop_());
-    }
-    return !is_spent_;
-  }
-  [[nodiscard]] bool is_spent() const { return is_spent_; }
-
- private:
-  static constexpr std::size_t least_passes = 100, free_visits = 300'000;
-
-  const Stop& stop_;
-  std::size_t free_passes_;
-  bool is_spent_ = false;
-};
-
-// What a premise finds after the budget is spent means nothing, and name() discards it.
 class Registers {
  public:
-  Registers(const Facts& facts, const Value& initial, PassBudget& passes)
-      : facts_(facts), passes_(passes), core_(facts.core()), since_(facts.since()), initial_(initial) {
+  Registers(const Facts& facts, const Value& initial)
+      : facts_(facts), core_(facts.core()), since_(facts.since()), initial_(initial) {
     // A missing key of a kv store reads "": nil and "" are the same there.
     for (const Fact& fact : facts.all()) kv_ = kv_ || fact.call.f == "get" || fact.call.f == "put";
     initial_ = plain(initial_);
@@ -63,15 +36,12 @@ class Registers {
 
   std::optional<Naming> name() const {
     for (const Fact* read : core_) {
-      if (!passes_.take()) return std::nullopt;
       if (auto naming = read_of_nothing(*read)) return naming;
     }
     for (const auto part :
          {&Registers::lost_update, &Registers::cas_impossible, &Registers::lost_write, &Registers::stale_read,
           &Registers::inversion, &Registers::lost_update_in_context, &Registers::impossible_source}) {
-      auto naming = (this->*part)();
-      if (passes_.is_spent()) return std::nullopt;
-      if (naming) return naming;
+      if (auto naming = (this->*part)()) return naming;
     }
     return std::nullopt;
   }
@@ -130,7 +100,7 @@ class Registers {
   // The latest of these operations that seals the value off from r, if any.
   const Fact* seal_among(const std::vector<const Fact*>& writes, const Value& value, const Fact& r) const {
     const auto overwrites = [&](const Fact* w) { return before(*w, r) && product(*w) && *product(*w) != value; };
-    if (std::ranges::none_of(writes, overwrites) || !passes_.take()) return nullptr;
+    if (std::ranges::none_of(writes, overwrites)) return nullptr;
     Producers sources = producers(value);
     std::erase_if(sources, [&](const Fact* y) { return y == &r || before(r, *y); });
     // What is after the source that returns last is after all of them.
@@ -224,11 +194,12 @@ class Registers {
         if (!is_cas(*first) || !is_cas(*second) || !sight(*first) || sight(*first) != sight(*second)) continue;
         const Value from = *sight(*first);
         if (*product(*first) == from || *product(*second) == from) continue;
-        if (!passes_.take()) return std::nullopt;
         if (!share_one_write(*first, *second)) continue;
-        return make("lost-update", *second, first,
-                    fmt::format("{} and {} both succeeded in replacing the same {}.", capital(facts_.act(*first)),
-                                facts_.act(*second), facts_.key_is(from)));
+        Naming naming = make("lost-update", *second, first,
+                             fmt::format("{} and {} both succeeded in replacing the same {}.",
+                                         capital(facts_.act(*first)), facts_.act(*second), facts_.key_is(from)));
+        naming.is_culprit_certain = before(*first, *second);
+        return naming;
       }
     }
     return std::nullopt;
@@ -255,7 +226,7 @@ class Registers {
 
   std::optional<Naming> cas_impossible() const {
     for (const Fact* cas : core_) {
-      if (!is_cas(*cas) || !passes_.take()) continue;
+      if (!is_cas(*cas)) continue;
       const Value from = plain(cas->call.input.as_list()[0]);
       const Fact* against = nullptr;
       if (cas->call.failed ? !always(from, *cas, against) : !never(from, *cas, against)) continue;
@@ -295,7 +266,7 @@ class Registers {
       });
     };
     for (const Fact* w : core_) {
-      if (before(*w, cas) && product(*w) == value && passes_.take() && undisturbed_since(w)) {
+      if (before(*w, cas) && product(*w) == value && undisturbed_since(w)) {
         against = w;
         return true;
       }
@@ -307,7 +278,7 @@ class Registers {
   // was missed twice, by different processes, from different nodes as far as nodes are known.
   std::optional<Naming> lost_write() const {
     for (const Fact* read : core_) {
-      if (!is_read(*read) || !passes_.take()) continue;
+      if (!is_read(*read)) continue;
       const Fact* write = seal(*sight(*read), *read);
       if (write == nullptr || is_cas(*write) || is_seen(*product(*write))) continue;
       // If this read is late enough for that, so is every later one.
@@ -343,15 +314,17 @@ class Registers {
   // what was put in place, the latest of it before the read, and would have been right before it began.
   std::optional<Naming> stale_read() const {
     for (const Fact* read : core_) {
-      if (!is_read(*read) || !passes_.take()) continue;
+      if (!is_read(*read)) continue;
       const Value value = *sight(*read);
       const Fact* write = seal(value, *read);
       if (write == nullptr && hinges_on({read}) && facts_.was_right_before(*read, read->invoked))
         write = latest_other(value, *read);
       if (write == nullptr || is_written_anew(*write, *read)) continue;
-      return make("stale-read", *read, write,
-                  fmt::format("{}, although {} the read began.", capital(facts_.saw(*read)),
-                              facts_.had_completed_before(*write, *read)));
+      Naming naming = make("stale-read", *read, write, stale_read_sentence(facts_, *read, *write));
+      naming.is_culprit_certain = is_overwritten(*read);
+      if (const Fact* cas = naming.is_culprit_certain ? nullptr : cas_to_doubt(value))
+        naming.sentence += fmt::format(" Either that read is stale, or {} compared wrongly.", facts_.act(*cas));
+      return naming;
     }
     return std::nullopt;
   }
@@ -363,6 +336,18 @@ class Registers {
       const bool writes = !is_cas(*y) || (y->certain() && sight(*y) != product(*y));
       return writes && before(other, *y) && !before(read, *y);
     });
+  }
+
+  // Unless real time shows it, the proof rests on a comparison. This is the likeliest: one of the core, or else one that stores the
+  // value, or else the last.
+  const Fact* cas_to_doubt(const Value& value) const {
+    const auto rank = [&](const Fact* cas) { return std::tuple(cas->kept, product(*cas) == value, cas->certain()); };
+    const Fact* found = nullptr;
+    for (const Fact& fact : facts_.all()) {
+      const bool is_shown = is_cas(fact) && (fact.kept || fact.is_context);
+      if (is_shown && (found == nullptr || rank(&fact) >= rank(found))) found = &fact;
+    }
+    return found;
   }
 
   const Fact* latest_other(const Value& value, const Fact& read) const {
@@ -382,14 +367,54 @@ class Registers {
         if (!is_read(*newer) || !is_read(*older) || !before(*newer, *older)) continue;
         const Value fresh = *sight(*newer), old = *sight(*older);
         if (fresh == old) continue;
-        if (!passes_.take()) return std::nullopt;
         const bool is_older = cannot_come_back(*newer, *older) ||
                               (hinges_on({newer, older}) && facts_.was_right_before(*older, newer->invoked));
         if (!is_older || is_written_anew(*newer, *older)) continue;
-        return make("inversion", *older, newer, inversion_sentence(facts_, *newer, *older));
+        if (is_known_to_be_older(*newer, *older))
+          return make("inversion", *older, newer, inversion_sentence(facts_, *newer, *older));
+        Naming naming = make("inversion", *older, newer, disagreement_sentence(*newer, *older));
+        naming.is_culprit_certain = false;
+        return naming;
       }
     }
     return std::nullopt;
+  }
+
+  // The event by which all that the read may have returned had been stored; none if that is unknown, 0 for the initial
+  // value. It rests on real time alone, and on no comparison of a cas.
+  EventIndex stored_by(const Fact& read) const {
+    const Value value = *sight(read);
+    Producers sources = ever(value);
+    std::erase_if(sources, [&](const Fact* y) { return before(read, *y); });
+    EventIndex stored = 0;
+    for (const Fact* y : sources) stored = std::max(stored, y->returned);
+    if (sources.size() != 1 || value == initial_) return stored;
+    for (const Fact& other : facts_.all()) {
+      if (is_read(other) && sight(other) == value) stored = std::min(stored, other.returned);
+    }
+    return stored;
+  }
+
+  // Some write began after the read's value had been stored, and completed before the read.
+  bool is_overwritten(const Fact& read) const {
+    const EventIndex stored = stored_by(read);
+    return std::ranges::any_of(facts_.all(), [&](const Fact& w) {
+      return before(w, read) && product(w) && product(w) != sight(read) && w.invoked >= stored;
+    });
+  }
+
+  // Otherwise the first read may be the stale one.
+  bool is_known_to_be_older(const Fact& first, const Fact& second) const {
+    const auto is_newer = [&, stored = stored_by(second)](const Fact* y) {
+      return y->invoked >= stored || before(first, *y);
+    };
+    return is_overwritten(second) || (sight(first) != initial_ && std::ranges::all_of(ever(*sight(first)), is_newer));
+  }
+
+  std::string disagreement_sentence(const Fact& first, const Fact& second) const {
+    return fmt::format(
+        "{}; {} {}. No order of the writes allows both, and the history does not show which of the two is wrong.",
+        capital(facts_.saw(first)), facts_.apart(first.returned, second.invoked, "later"), facts_.saw(second));
   }
 
   bool cannot_come_back(const Fact& newer, const Fact& older) const {
@@ -412,8 +437,13 @@ class Registers {
       if (!sight(*read) || reachable(read->returned).contains(*sight(*read))) continue;
       if (is_cas(*read)) {
         if (is_acknowledged_by(*sight(*read), *read)) continue;
-        return make("cas-impossible", *read, nullptr,
-                    fmt::format("{} succeeded, but {}.", capital(facts_.act(*read)), was_never(*sight(*read), *read)));
+        Naming naming =
+            make("cas-impossible", *read, nullptr,
+                 fmt::format("{} succeeded, but {}.", capital(facts_.act(*read)), was_never(*sight(*read), *read)));
+        // Or a cas without an answer has stored the value, although its comparison failed.
+        const auto is_too_late = [&](const Fact* y) { return y == read || before(*read, *y); };
+        naming.is_culprit_certain = std::ranges::all_of(producers(*sight(*read)), is_too_late);
+        return naming;
       }
       const Fact* source = nullptr;
       for (const Fact* cas : producers(*sight(*read))) {
@@ -430,7 +460,9 @@ class Registers {
               ? fmt::format("{} succeeded, but {}; and yet {}.", capital(facts_.act(*source)), was, facts_.saw(*read))
               : fmt::format("{}, which {} would have put there; but {}.", capital(facts_.saw(*read)),
                             facts_.act(*source), was);
-      return make("cas-impossible", *read, source, sentence);
+      Naming naming = make("cas-impossible", *read, source, sentence);
+      naming.is_culprit_certain = false;
+      return naming;
     }
     return std::nullopt;
   }
@@ -480,7 +512,6 @@ class Registers {
   static constexpr std::size_t largest_traced = 8;  // operations of a core; tracing looks at the whole key each time
 
   const Facts& facts_;
-  PassBudget& passes_;
   const std::vector<const Fact*> core_;
   const Fact* const since_;
   Value initial_;
@@ -489,11 +520,10 @@ class Registers {
 
 // A node that first reported a higher version of the object, then a lower one. It does not by itself exclude a legal
 // order.
-std::optional<Naming> non_monotonic(const Facts& facts, PassBudget& passes) {
+std::optional<Naming> non_monotonic(const Facts& facts) {
   const auto core = facts.core();
   const auto version = [&](const Fact* fact) { return facts.history().operation_extra(fact->operation, "version"); };
   for (const Fact* late : core) {
-    if (!passes.take()) return std::nullopt;
     for (const Fact* early : core) {
       const auto node = facts.node(*early);
       if (!before(*early, *late) || !node || facts.node(*late) != node) continue;
@@ -515,10 +545,9 @@ std::optional<Naming> non_monotonic(const Facts& facts, PassBudget& passes) {
 
 }  // namespace
 
-std::optional<Naming> classify_register(const Facts& facts, const Value& initial, const Stop& stop) {
-  PassBudget passes(facts, stop);
-  if (auto naming = Registers(facts, initial, passes).name()) return naming;
-  return non_monotonic(facts, passes);
+std::optional<Naming> classify_register(const Facts& facts, const Value& initial) {
+  if (auto naming = Registers(facts, initial).name()) return naming;
+  return non_monotonic(facts);
 }
 
 }  // namespace faultline

@@ -142,6 +142,12 @@ RegisterTrace::Reading RegisterTrace::read(const Item& item, const Value& value,
   return {.version = sources.front(), .is_right = true, .is_certain = true};
 }
 
+RegisterTrace::Reading RegisterTrace::read_stale(const Item& item, const Value& value) {
+  invoke_writes_before(item.completed);
+  const bool is_right = versions_.contains(value) && !possible_sources(value, known_before(item.invoked)).empty();
+  return is_right ? Reading() : read(item, value);
+}
+
 void RegisterTrace::refuse(const Item& item, const Value& expected) {
   constexpr std::size_t most_values = 64;  // each refusal looks at all of them
   if (versions_.size() > most_values) return;

@@ -61,6 +61,8 @@ class RegisterTrace {
   // Then report the completions in their order. An operation that reads and writes reads first.
   // Only a write that began before `begun_by` can be what the read returned.
   Reading read(const Item& item, const Value& value, Position begun_by = none);
+  // The same for a read that is stale by its version: it is no evidence of the order of writes, even if its value is right.
+  Reading read_stale(const Item& item, const Value& value);
   // A `cas` was refused, so the register held another value than `expected`.
   void refuse(const Item& item, const Value& expected);
   void acknowledge(const Item& item);

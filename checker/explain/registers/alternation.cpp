@@ -148,6 +148,7 @@ Anomaly explain_priced(const History& history, const PricedCore& priced) {
   anomaly.key = history.key(core.items.front().invoked);
   anomaly.name = "alternating-values";
   anomaly.culprit = priced.culprit;
+  anomaly.is_culprit_certain = false;
   anomaly.since = core.since;
   anomaly.doubt = core.doubt;
   anomaly.prices = priced.prices;

@@ -178,6 +178,8 @@ TEST(Suggestions, AValueOfAnotherToolLeadsToOurs) {
 
 TEST(Suggestions, OneMistakeGivesOneErrorThatSaysWhatToType) {
   const Guesses mistakes{{"run --nemesis kill pause clock", "separate the values of --nemesis by commas"},
+                         {"run --nemesis partition clock-skew", "separate the values of --nemesis by commas"},
+                         {"run --nemesis clockskew", "did you mean 'clock'?"},
                          {"run --nemesis kill, pause", "has an empty item"},
                          {"run --nemesis all", "--preset hunt"},
                          {"run --nemesis-interval 5", "--set nemesis.FAULT.interval="},

@@ -180,6 +180,17 @@ class Verdicts(AsAUser):
         self.assertEqual((outcomes.index('broken'), outcomes.count('broken')), (1, 1))
         self.assertGreater(len(outcomes), 2)
 
+    def test_an_exit_that_an_action_declares_is_no_finding(self):
+        self.write('system.toml', self.read('system.toml') + """
+            [actions]
+            crash = { run = { http = "GET /failpoint" } }
+            failpoint = { run = { http = "GET /failpoint" }, exits = true }
+            missed = { run = { http = "GET /status" }, exits = true }""")
+        self.sh(f'{RUN} {self.in_turn(fault("action", "n2", name="failpoint"), fault("action", "n3", name="missed"))}')
+        done = [event['value']['done'] for event in self.history() if event['f'].endswith('-action') and event['type'] != 'invoke']
+        self.assertEqual([list(one.get('exits') or one['restarted']) for one in done], [['n2'], ['n2'], ['n3'], ['n3']])
+        self.expect(f'{RUN} {self.in_turn(fault("action", "n2", name="crash"))}', 1, 'Node crashed')
+
     def test_slow_a_hunt_tallies_excuses_and_keeps_a_run_of_each(self):
         self.expect(f'{HUNT} --nemesis pause --budget 2s --parallel 1 --set flaw=first-join-fails', None, 'not a finding: panic: the founder is busy')
         [excused] = json.loads(self.read('hunt/campaign.json'))['excused']

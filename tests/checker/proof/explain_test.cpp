@@ -86,6 +86,19 @@ TEST_P(Golden, ExplanationIsAsWrittenAndProved) {
   EXPECT_LE(anomaly.core.size() + anomaly.context.size(), 9U) << "small enough to be read";
 }
 
+// An engine may die of a result that comes later. What is cut off there can be legal, and only a search shows that.
+TEST(Shrinking, WithoutTimeKeepsACounterexampleThatWasProved) {
+  const History history = parse_history(
+      "0 invoke enqueue 1\n0 ok enqueue 1\n0 invoke enqueue 2\n0 ok enqueue 2\n"
+      "1 invoke dequeue\n1 ok dequeue 2\n");
+  const Judged judged = judge(history, "fifo-queue");
+  const ModelView model = view_by_name("fifo-queue", {});
+  const Engine out_of_time = [](const Items&, const Budget&) { return SearchResult{.kind = VerdictKind::unknown}; };
+  const Core core = shrink(model, judged.prepared.keys.front().items, {.kind = VerdictKind::invalid, .died_at = 3},
+                           out_of_time, {.stop = [] { return true; }});
+  EXPECT_EQ(plain_engine(model, core.items).kind, VerdictKind::invalid);
+}
+
 INSTANTIATE_TEST_SUITE_P(Scripts, Golden, testing::ValuesIn(script_names()), [](const auto& script) {
   std::string name = script.param;
   std::replace(name.begin(), name.end(), '-', '_');

@@ -299,14 +299,14 @@ TEST(LargeCore, LookingForTheClassEndsWhenTheTimeIsUp) {
     for (Process process = 1; process <= 4; ++process) history.info(history.invoke(process, "write", process));
     history.info(history.invoke(5, "write", 1));
     history.info(history.invoke(6, "write", 2));
-    Facts::Core core;
+    Facts::Core core{.operations = {}, .stop = stop};
     const auto read = [&](std::int64_t value) {
       core.operations.push_back(history.invoke(0, "read"));
       history.ok(core.operations.back(), value);
     };
     for (int i = 0; i < earlier_reads; ++i) read(1 + i % 2);
     for (const std::int64_t value : {3, 4, 3}) read(value);
-    return classify(Facts(history, items_of_register(history), core), view, stop).value_or(Naming()).name;
+    return classify(Facts(history, items_of_register(history), core), view).value_or(Naming()).name;
   };
   int polls = 0;
   const Stop is_late = [&] { return ++polls > 0; };

@@ -17,7 +17,7 @@
 namespace faultline::live {
 
 // {"compact":["n1"]}, or "performed" for an action of a description, and the request's details, with "killed",
-// "interrupted" or "refused"; healed: {"restarted":{"n1":4811}}, with "undone" or "undo_refused".
+// "interrupted", "exits" or "refused"; healed: {"restarted":{"n1":4811}}, with "undone" or "undo_refused".
 template <>
 class Handler<action::Administer> final : public FaultHandler {
  public:
@@ -58,12 +58,24 @@ class Handler<action::Administer> final : public FaultHandler {
   }
 
   Result<Value> heal() override {
-    const auto back = cluster_.start_those_down(taken_);
+    // Without an undo, only a restart makes sure that the node does not exit after the fault.
+    if (exiting_ && !undo_ && node(*exiting_).state() != State::down) {
+      if (auto killed = node(*exiting_).daemon->kill(); !killed) return killed.error();
+    }
+    auto back = cluster_.start_those_down(taken_);
     if (!back) return back.error();
-    Fields done{{"restarted", to_value(back.value())}};
-    if (!undo_) return to_value(done);
-    const Result<void> undone = cluster_.ask_unlocked(undo_);
-    undone ? done["undone"] = true : done["undo_refused"] = undone.error().message;
+    Fields done;
+    if (undo_) {
+      const Result<void> undone = cluster_.ask_unlocked(undo_);
+      undone ? done["undone"] = true : done["undo_refused"] = undone.error().message;
+    }
+    if (exiting_ && undo_) {
+      auto late = cluster_.start_those_down({*exiting_});
+      if (!late) return late.error();
+      back.value().merge(late.value());
+      if (cluster_.supervisor && node(*exiting_).state() != State::down) cluster_.supervisor->readmit(*exiting_);
+    }
+    done["restarted"] = to_value(back.value());
     return to_value(done);
   }
 
@@ -92,6 +104,11 @@ class Handler<action::Administer> final : public FaultHandler {
       take_down(fenced);
     }
     undo_ = action.undo;
+    if (action.exits) {
+      exiting_ = at;
+      if (cluster_.supervisor) cluster_.supervisor->dismiss(at);
+      take_down(at);
+    }
     return applied(true, perform(at, action, std::move(killed)));
   }
 
@@ -121,22 +138,33 @@ class Handler<action::Administer> final : public FaultHandler {
     if (!killed.empty()) done["killed"] = to_value(killed);
     cluster_.wait_unlocked([&] { reply.wait(); });
     const Result<void> sent = reply.get();
-    const bool was_interrupted = holds(at) && !has_answered_before_kill;
-    if (sent || was_interrupted)
+    const bool was_interrupted = killed.contains(name(at)) && !has_answered_before_kill;
+    // A node that exits on the spot sends no answer.
+    const bool has_exited = action.exits && !sent && !was_interrupted && exits_soon(at);
+    if (action.exits && (sent || has_exited)) done["exits"] = Value::list({Value(name(at))});
+    if (sent || was_interrupted || has_exited)
       done[is_built_in_action(asked_.name) ? asked_.name : "performed"] = Value::list({Value(name(at))});
     if (sent) {
       usual = took;
     } else if (was_interrupted) {
       done["interrupted"] = Value::list({Value(name(at))});
       usual = std::min<Duration>(usual * 23 / 20, std::chrono::seconds(2));
-    } else {
+    } else if (!has_exited) {
       done["refused"] = without_nuls(sent.error().message);
       if (says_request_is_unknown(sent.error().message)) done[unknown_request_field] = true;
     }
     return done;
   }
 
+  bool exits_soon(std::size_t at) {
+    const auto deadline = Steady::now() + std::chrono::seconds(1);
+    while (node(at).state() != State::down && Steady::now() < deadline)
+      cluster_.wait_unlocked([] { std::this_thread::sleep_for(std::chrono::milliseconds(10)); });
+    return node(at).state() == State::down;
+  }
+
   action::Administer asked_;
+  std::optional<std::size_t> exiting_;  // the node that was asked to exit
   std::function<Result<void>()> undo_;
 };
 

@@ -70,6 +70,7 @@ struct PreparedAction {
   std::function<Result<void>(Duration limit)> send;
   std::function<Result<void>()> undo = {};  // when the fault is healed, if it was sent; bounded by itself
   NodeName stops = {};                      // a node that is killed first, and restarted when the fault is healed
+  bool exits = false;  // the request makes the node exit, at once or later; it is restarted when the fault is healed
 };
 // One attempt within the limit. Preparing changes nothing.
 using PrepareAction = std::function<Result<PreparedAction>(const NodePlace& node, Duration limit)>;

@@ -189,6 +189,7 @@ struct Action {
   std::string stops;       // a node that is killed first
   std::vector<Probe> run, undo;
   Duration limit = std::chrono::seconds(10);
+  bool exits = false;  // it makes its node exit, at once or later
 };
 
 // The value that an option of `run` has unless the user gives one.

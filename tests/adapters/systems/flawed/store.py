@@ -70,6 +70,8 @@ def persist():
 def answer(verb, key='', value='null'):
     if FLAW == 'late-founder' and NAME == 'n1' and time.time() < BEGAN + 2 or FLAW == 'unusable':
         return 503, 'no leader'
+    if verb == 'failpoint':
+        os._exit(2)
     if verb == 'status':
         return 200, f'Mode: {"primary" if NAME == "n1" else "backup"}, applied {os.path.getsize(FILE)}'
     if verb == 'add-member' and FLAW == 'adds-running-nodes' and not answers(value):
