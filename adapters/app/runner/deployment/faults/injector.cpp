@@ -31,10 +31,11 @@ bool Injector::has_majority_served() const {
 }
 
 // The agents do not see a member that fails in another way than by ending, but its clients do.
-std::optional<std::string> Injector::reason_to_heal() const {
+std::optional<std::string> Injector::reason_to_heal() {
   if (auto lifted = hosts_.why_lifted()) return lifted;
   for (const NodeName& member : untouched_) {
-    if (settling_.refuses_connections(member)) return member + " refused connections";
+    was_refused_ = settling_.refuses_connections(member);
+    if (was_refused_) return member + " refused connections";
   }
   constexpr double operations_without_write = 40;
   const double seconds = std::max(3.0, config_.rate > 0 ? operations_without_write / config_.rate : 0);
@@ -131,6 +132,10 @@ Result<void> Injector::play(const FaultRound& round) {
   if (is_awaiting_majority_) outcome = await_majority(round);
   is_awaiting_majority_ = false;
   heal_up_to(Duration::max());
+  // A member that shuts down refuses its clients for some seconds before its exit shows why.
+  if (was_refused_ &&
+      settling_.wait_until([this] { return hosts_.why_lifted().has_value(); }, std::chrono::seconds(15)))
+    why_ended_early_ = hosts_.why_lifted();
   if (!outcome || !why_ended_early_) return outcome;
   return Error::environment(*why_ended_early_ + " during a fault, which was then healed at once");
 }

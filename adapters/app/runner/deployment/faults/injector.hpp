@@ -26,6 +26,8 @@ class Injector {
 
   // Every fault that it begins is healed before it returns. The error says why no further round may follow.
   Result<void> play(const FaultRound& round);
+  // Whether a member that the last round relied on has failed.
+  [[nodiscard]] bool was_disturbed() const { return was_refused_ || hosts_.why_lifted(); }
 
  private:
   Result<void> perform(const char* step, const TimedFault& timed);
@@ -38,7 +40,7 @@ class Injector {
   bool hold_until(const std::function<bool()>& is_over);
   Result<void> await_majority(const FaultRound& round);
   [[nodiscard]] bool has_majority_served() const;
-  [[nodiscard]] std::optional<std::string> reason_to_heal() const;
+  [[nodiscard]] std::optional<std::string> reason_to_heal();
 
   const RunConfig& config_;
   live::remote::MemberHosts& hosts_;
@@ -55,7 +57,7 @@ class Injector {
   bool is_awaiting_majority_ = false;
   Stopwatch since_allowed_;
   Nodes untouched_;
-  bool expects_writes_ = false;
+  bool expects_writes_ = false, was_refused_ = false;
   Stopwatch since_last_step_;
   std::optional<std::string> why_ended_early_;
 };

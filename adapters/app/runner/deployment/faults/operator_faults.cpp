@@ -70,7 +70,7 @@ Result<void> Operator::play_rounds() {
     auto played = injector.play(round.value());
     if (played) hosts_->rely_on({});
     // A member that somebody else has stopped is no finding. One that has crashed has a finding of its own.
-    const bool was_disturbed = !played && hosts_->why_lifted();
+    const bool was_disturbed = !played && injector.was_disturbed();
     if (was_disturbed) has_unfinished_strike_ = record_.has_unfinished_strike = true;
     if (!played) close_hosts();
     if (!await_quiet_after_strike() || !played) return played;
