@@ -521,6 +521,10 @@ class Registers {
 // A node that first reported a higher version of the object, then a lower one. It does not by itself exclude a legal
 // order.
 std::optional<Naming> non_monotonic(const Facts& facts) {
+  const auto deletes = [](const Fact& fact) {
+    return !is_read(fact) && !fact.failed() && (fact.call.input.is_null() || fact.call.input == Value(""));
+  };
+  if (std::ranges::any_of(facts.all(), deletes)) return std::nullopt;  // Versions may then begin anew.
   const auto core = facts.core();
   const auto version = [&](const Fact* fact) { return facts.history().operation_extra(fact->operation, "version"); };
   for (const Fact* late : core) {

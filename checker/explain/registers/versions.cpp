@@ -20,6 +20,14 @@ const Value& value_stored_by(const Item& item) {
   return swaps_value(item) ? item.call.input.as_list()[1] : item.call.input;
 }
 
+// A key that does not exist yet has no version, and comes before all that have one.
+std::int64_t version_read_by(const Item& read) {
+  constexpr std::int64_t lowest = INT64_MIN, unknown = INT64_MAX;
+  if (!returns_value(read) || read.completed == none) return unknown;
+  if (read.version != unversioned) return read.version;
+  return read.call.output.is_null() ? lowest : unknown;
+}
+
 const Item* last_completed_before(const std::vector<const Item*>& by_completion, EventIndex event) {
   const auto next = std::ranges::lower_bound(by_completion, event, {}, &Item::completed);
   return next == by_completion.begin() ? nullptr : *std::prev(next);
@@ -37,7 +45,7 @@ RecordedVersions::RecordedVersions(const Items& items) {
   for (const Item& item : items) {
     if (item.completed != none && has_version(item) && !item.call.failed) answers.push_back(&item);
     if (!stores_value(item)) continue;
-    stores_nil_ = stores_nil_ || value_stored_by(item).is_null();
+    if (value_stored_by(item).is_null() || value_stored_by(item) == Value("")) are_ordered_ = false;
     if (item.completed == none || !has_version(item)) open_writes_.emplace(value_stored_by(item), &item);
     if (item.completed == none) continue;
     are_ordered_ = are_ordered_ && has_version(item) && !writes_.contains(item.version);
@@ -82,14 +90,6 @@ const Item* RecordedVersions::source_of(const Item& observer) const {
   if (are_ordered_ && !acknowledged.empty()) return acknowledged.front();
   if (acknowledged.size() + open.size() != 1) return nullptr;
   return acknowledged.empty() ? open.front() : acknowledged.front();
-}
-
-// A key that does not exist yet has no version, and comes before all that have one.
-std::int64_t RecordedVersions::version_read_by(const Item& read) const {
-  constexpr std::int64_t lowest = INT64_MIN, unknown = INT64_MAX;
-  if (!returns_value(read) || read.completed == none) return unknown;
-  if (read.version != unversioned) return read.version;
-  return read.call.output.is_null() && !stores_nil_ ? lowest : unknown;
 }
 
 bool RecordedVersions::is_missed_by(const Item& other, const Item& read) const {

@@ -26,12 +26,9 @@ class RecordedVersions {
   [[nodiscard]] bool is_missed_by(const Item& other, const Item& read) const;
 
  private:
-  [[nodiscard]] std::int64_t version_read_by(const Item& read) const;
-
   // Every acknowledged write has a version of its own, and none got a lower one than an earlier write. That fails after a
-  // store has lost writes and used their versions again.
+  // store has lost writes and used their versions again, and where keys are deleted, since versions may then begin anew.
   bool are_ordered_ = false;
-  bool stores_nil_ = false;
   std::multimap<std::int64_t, const Item*> writes_;  // the acknowledged ones, by version
   std::multimap<Value, const Item*> open_writes_;    // by the value that they may have stored
   // In order of completion, each with a higher version than all before it.

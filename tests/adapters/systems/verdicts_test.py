@@ -185,11 +185,15 @@ class Verdicts(AsAUser):
             [actions]
             crash = { run = { http = "GET /failpoint" } }
             failpoint = { run = { http = "GET /failpoint" }, exits = true }
-            missed = { run = { http = "GET /status" }, exits = true }""")
+            missed = { run = { http = "GET /status" }, exits = true }
+            failed = { run = ["false"], exits = true }""")
         self.sh(f'{RUN} {self.in_turn(fault("action", "n2", name="failpoint"), fault("action", "n3", name="missed"))}')
         done = [event['value']['done'] for event in self.history() if event['f'].endswith('-action') and event['type'] != 'invoke']
         self.assertEqual([list(one.get('exits') or one['restarted']) for one in done], [['n2'], ['n2'], ['n3'], ['n3']])
+        self.assertEqual(['killed' in one for one in done], [False, False, False, True])
         self.expect(f'{RUN} {self.in_turn(fault("action", "n2", name="crash"))}', 1, 'Node crashed')
+        both = self.schedule((0.2, 3, fault('action', 'n2', name='failed')), (1.5, 1, fault('action', 'n2', name='crash')))
+        self.expect(f'{RUN} {both} --time-limit 5s', 1, 'Node crashed')
 
     def test_slow_a_hunt_tallies_excuses_and_keeps_a_run_of_each(self):
         self.expect(f'{HUNT} --nemesis pause --budget 2s --parallel 1 --set flaw=first-join-fails', None, 'not a finding: panic: the founder is busy')

@@ -58,13 +58,14 @@ class Handler<action::Administer> final : public FaultHandler {
   }
 
   Result<Value> heal() override {
+    Fields done;
     // Without an undo, only a restart makes sure that the node does not exit after the fault.
     if (exiting_ && !undo_ && node(*exiting_).state() != State::down) {
       if (auto killed = node(*exiting_).daemon->kill(); !killed) return killed.error();
+      done["killed"] = Value::map({{name(*exiting_), node(*exiting_).pid()}});
     }
     auto back = cluster_.start_those_down(taken_);
     if (!back) return back.error();
-    Fields done;
     if (undo_) {
       const Result<void> undone = cluster_.ask_unlocked(undo_);
       undone ? done["undone"] = true : done["undo_refused"] = undone.error().message;
@@ -142,6 +143,7 @@ class Handler<action::Administer> final : public FaultHandler {
     // A node that exits on the spot sends no answer.
     const bool has_exited = action.exits && !sent && !was_interrupted && exits_soon(at);
     if (action.exits && (sent || has_exited)) done["exits"] = Value::list({Value(name(at))});
+    if (action.exits && !sent && !has_exited && !killed.contains(name(at))) watch_again(at);
     if (sent || was_interrupted || has_exited)
       done[is_built_in_action(asked_.name) ? asked_.name : "performed"] = Value::list({Value(name(at))});
     if (sent) {
@@ -156,8 +158,16 @@ class Handler<action::Administer> final : public FaultHandler {
     return done;
   }
 
+  // The action has failed, so an exit of its node would be a crash.
+  void watch_again(std::size_t at) {
+    exiting_.reset();
+    std::erase(taken_, at);
+    node(at).kept_down_by.erase(this);
+    if (cluster_.supervisor) cluster_.supervisor->readmit(at);
+  }
+
   bool exits_soon(std::size_t at) {
-    const auto deadline = Steady::now() + std::chrono::seconds(1);
+    const auto deadline = Steady::now() + std::chrono::milliseconds(200);
     while (node(at).state() != State::down && Steady::now() < deadline)
       cluster_.wait_unlocked([] { std::this_thread::sleep_for(std::chrono::milliseconds(10)); });
     return node(at).state() == State::down;
