@@ -10,7 +10,7 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL "Quick")
 endif()
 faultline_room(checker EXPORTED SANITIZED SOURCES_FROM . models search search/foresight register monitors monitors/containers monitors/counters
                                              monitors/sets proof explain explain/classes online txn txn/verifier weak mvcc mvcc/assignment
-                                             mvcc/verifier cumulative program raft register/prices proof/counting explain/registers
+                                             mvcc/verifier cumulative program raft register/prices proof/counting explain/registers search/containers
                APART ${large_templates} proof txn/verifier+mvcc/verifier+weak/verify.cpp+weak/convergence_verify.cpp+weak/log_verify.cpp
                      engines.cpp+search+register+monitors/sets monitors+txn+weak explain+recording_hints.cpp+program/merging.cpp+mvcc raft
                DEPENDS history

@@ -15,6 +15,7 @@
 #include "monitors/sets/members.hpp"
 #include "monitors/tallies.hpp"
 #include "register/register.hpp"
+#include "search/containers/container_search.hpp"
 #include "search/generic.hpp"
 #include "unseen.hpp"
 
@@ -94,6 +95,20 @@ std::optional<SearchResult> monitor(const M& model, const Items& items, const Bu
   return std::nullopt;
 }
 
+// The search for a queue or stack whose values repeat; nullopt for other models, or if it gives up.
+template <class M>
+std::optional<SearchResult> search_container(const M& model, const Items& items, const Budget& budget) {
+  if constexpr (std::is_same_v<M, FifoQueue> || std::is_same_v<M, Stack>) {
+    const auto is_plain = [](const Item& item) {
+      const bool inserts = item.call.f == "enqueue" || item.call.f == "push";
+      return !item.call.failed && !(inserts && item.call.input.is_null());
+    };
+    if (knows<M>(items) && std::ranges::all_of(items, is_plain) && model.equal(model.init(), M{}.init()))
+      return std::is_same_v<M, Stack> ? search_stack(items, budget) : search_queue(items, budget);
+  }
+  return std::nullopt;
+}
+
 // What a set that may lose elements holds at first. REQUIRES: a plain set, whose states are those of Set (plain.hpp).
 std::vector<Value> first_members(const PlainModel& set) {
   const PlainModel::State state = set.init();
@@ -151,6 +166,7 @@ SearchResult decide(const M& model, std::string_view name, const Items& items, c
   constexpr bool is_container = std::is_same_v<M, FifoQueue> || std::is_same_v<M, UnorderedQueue> ||
                                 std::is_same_v<M, Stack> || std::is_same_v<M, PriorityQueue>;
   if constexpr (std::is_same_v<M, Kv> || is_container) {
+    if (auto found = name == "auto" ? search_container(model, items, budget) : std::nullopt) return *found;
     if (name == "auto") return search_seen(items, model, budget);
   }
   return search_generic(items, model, budget, *generic_of(name));

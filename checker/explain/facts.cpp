@@ -58,6 +58,7 @@ Facts::Facts(const History& history, const Items& items, const Core& core)
   key_ = history.keys()[key];
   std::vector<OperationIndex> sorted = core.operations;
   std::sort(sorted.begin(), sorted.end());
+  facts_.reserve(items.size());
   for (const Item& item : items) {
     const bool kept = item.completed != none && std::binary_search(sorted.begin(), sorted.end(), item.operation);
     facts_.push_back({.operation = item.operation,

@@ -85,8 +85,11 @@ class Demand {
       if (failed_cas_ > 0 && item.call.f == "cas") looked_at_.insert(plain(cas_from(item.call)));
     }
     if (register_) follow_cas_chains(loose);
-    if (is_container(model) && !model.initial.is_null()) enqueued_ = elements_of(model.initial).size();
-    for (const Item& item : kept) enqueued_ += inserts(item.call);
+    if (is_container(model) && !model.initial.is_null())
+      std::ranges::copy(elements_of(model.initial), std::inserter(inserted_, inserted_.end()));
+    for (const Item& item : kept) {
+      if (inserts(item.call)) inserted_.insert(item.call.input);
+    }
     if (model.name == "counter") room_ = counter_room(model.initial, kept, loose);
   }
 
@@ -98,6 +101,13 @@ class Demand {
   }
 
   [[nodiscard]] bool searches_texts() const { return model_.name == "kv" && kv_ == KvKind::texts; }
+
+  // Whether a container's call, with the result that it had, is about no element of the kept ones.
+  [[nodiscard]] bool is_about_other_element(const Call& call) const {
+    if (!is_container(model_) || refused_) return false;
+    if (inserts(call)) return !removed_.contains(call.input);
+    return removes(call) && call.result_known && !inserted_.contains(call.output);
+  }
 
   // At most this many of a group. REQUIRES: no observer.
   [[nodiscard]] std::size_t of(const Call& call) const {
@@ -120,8 +130,8 @@ class Demand {
     if (model_.name == "set") return of_set(call);
     if (model_.name == "kv") return kv_ == KvKind::texts ? of_kv(call) : SIZE_MAX;
     if (is_container(model_)) {
-      if (refused_) return SIZE_MAX;        // anything could have made it full
-      if (removes(call)) return enqueued_;  // one for each element that could be in the way
+      if (refused_) return SIZE_MAX;               // anything could have made it full
+      if (removes(call)) return inserted_.size();  // one for each element that could be in the way
       const auto removed = removed_.find(call.input);
       return removed == removed_.end() ? 0 : removed->second;
     }
@@ -213,7 +223,7 @@ class Demand {
   std::map<Value, std::size_t> most_shown_;  // by a kept read of a list
   std::map<Value, std::size_t> removed_;     // by what is kept, from a container
   std::size_t failed_cas_ = 0;
-  std::size_t enqueued_ = 0;
+  std::multiset<Value> inserted_;  // by what is kept, into a container, or there at first
   std::optional<std::int64_t> room_;
 };
 
@@ -261,10 +271,12 @@ Items relaxed(const ModelView& model, const Items& items, const KeptItems& choic
     kept.push_back(item);
     last_return = std::max(last_return, item.completed);
   }
+  const Demand of_kept(model, kept, {});
   for (std::uint32_t i = 0; i < items.size(); ++i) {
     const Item& item = items[i];
     if (item.completed != none && (choice.kept[i] || item.completed < begin || item.call.failed)) continue;
-    if (item.invoked > last_return) continue;
+    if (item.invoked > last_return) break;
+    if (of_kept.is_about_other_element(item.call)) continue;
     Call call = without_result(item.call);
     if (model.observer(call)) continue;
     loose.push_back({.operation = item.operation, .invoked = item.invoked, .completed = none, .call = std::move(call)});
@@ -276,7 +288,8 @@ Items relaxed(const ModelView& model, const Items& items, const KeptItems& choic
   bool is_stopped = false;
   for (Item& item : loose) {
     is_stopped = is_stopped || (is_slow && stop());
-    if (is_stopped || used[demand.group(item.call)]++ < demand.of(item.call)) kept.push_back(std::move(item));
+    const std::size_t most = is_stopped ? SIZE_MAX : demand.of(item.call);
+    if (most > 0 && used[demand.group(item.call)]++ < most) kept.push_back(std::move(item));
   }
   std::sort(kept.begin(), kept.end(), [](const Item& a, const Item& b) { return a.invoked < b.invoked; });
   return kept;

@@ -6,6 +6,7 @@
 // left out only if no legal order needs it:
 //   - relaxed observers, and everything invoked after the last kept operation has returned;
 //   - relaxed changes that no kept operation can tell from nothing; which those are depends on the model (relax.cpp);
+//   - removals from a container that are known to have returned an element which no kept operation inserts;
 //   - what returned before `since` was invoked; certificate.hpp gives the argument, and the conditions on `since` and on
 //     what is kept.
 #pragma once

@@ -31,7 +31,7 @@ Bystanders::Bystanders(std::string_view model, const Value& initial, std::span<c
     return;
   }
   learn_kind(core, relaxed);
-  if (is_container(model) && !initial.is_null()) enqueued_ = elements(initial).size();
+  if (is_container(model) && !initial.is_null()) enqueued_.insert(elements(initial).begin(), elements(initial).end());
   if (model == "set" && !initial.is_null()) present_.insert(elements(initial).begin(), elements(initial).end());
   for (const Call& call : core) note_core(call);
   if (kind_ == Kind::register_like) follow(relaxed);
@@ -80,7 +80,7 @@ void Bystanders::measure_room(std::span<const Call> core, std::span<const Call> 
 }
 
 void Bystanders::note_core(const Call& call) {
-  if (call.f == "enqueue" || call.f == "push") ++enqueued_;
+  if (call.f == "enqueue" || call.f == "push") enqueued_.insert(call.input);
   if (call.f == "cas") {
     failed_cas_ += call.failed ? 1 : 0;
     wanted_.insert(same(call.input.as_list()[0]));
@@ -149,11 +149,17 @@ std::size_t Bystanders::uses(const Call& call) const {
   }
   if (model_ == "kv") return kv_uses(call);
   if (is_container(model_)) {
-    if (call.f == "dequeue" || call.f == "pop") return enqueued_;
+    if (call.f == "dequeue" || call.f == "pop") return enqueued_.size();
     const auto it = dequeued_.find(call.input);
     return it == dequeued_.end() ? 0 : it->second;
   }
   return SIZE_MAX;
+}
+
+bool Bystanders::took_other_element(const Call& recorded) const {
+  const bool removes = recorded.f == "dequeue" || recorded.f == "pop";
+  return is_container(model_) && kind_ != Kind::unknown && removes && recorded.result_known &&
+         !enqueued_.contains(recorded.output);
 }
 
 std::size_t Bystanders::set_uses(const Call& call) const {

@@ -18,8 +18,9 @@
 //              removed: as often as there are operations in the core, and removals of what may be inside likewise.
 //   queues     An element that nobody of the core dequeues could stay away, with whoever takes it; so enqueue v as often
 //              as the core dequeues v, dequeue as often as the core enqueues (or the queue holds elements at first). Of
-//              stacks and priority queues the same holds: without an element the others stay in order. Where the core shows
-//              that there was no room, any element can matter.
+//              stacks and priority queues the same holds: without an element the others stay in order. So a removal can
+//              stay away if it is known to have returned nothing, or a value that the core does not insert. Where the core
+//              shows that there was no room, any element can matter.
 //   counter    Where nothing is ever taken away, the last read of the core shows all that was added before it, and what
 //              is added after it is idle: so n as often as it goes into what the highest read shows. Else every
 //              addition can matter.
@@ -49,6 +50,8 @@ class Bystanders {
   [[nodiscard]] std::pair<std::string_view, Value> kind(const Call& call) const;
   // How often calls of its kind can be of use; 0: they can be left out. REQUIRES: it is no observer.
   [[nodiscard]] std::size_t uses(const Call& call) const;
+  // Whether the result that a removal had shows it to be of no use.
+  [[nodiscard]] bool took_other_element(const Call& recorded) const;
 
  private:
   void note_core(const Call& call);
@@ -71,7 +74,7 @@ class Bystanders {
   std::size_t failed_cas_ = 0;             // of the core
   std::set<Value> wanted_;                 // register: values looked at; set: elements seen
   std::map<Value, std::size_t> dequeued_;  // by the core
-  std::size_t enqueued_ = 0;               // by the core or the beginning
+  std::multiset<Value> enqueued_;          // by the core or the beginning
   std::vector<std::string> results_;       // of the core's gets
   std::map<Value, std::size_t> listed_;    // by the core's read of a list that shows it most often
   std::int64_t start_ = 0;                 // of a counter

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <optional>
 #include <set>
@@ -278,7 +279,7 @@ class Verifier {
     const auto is_in_time = [&](OperationIndex o) {
       return o < history_.operation_count() && history_.invoked(o) < last_return;
     };
-    // A long key has millions of writes, and Bystanders looks only at which types of values they have.
+    // A long key has millions of writes or elements, and Bystanders looks only at which types of values they have.
     std::vector<Call> calls;
     std::set<std::pair<std::string_view, Value::Kind>> written;
     std::vector<bool> is_relaxed;
@@ -286,15 +287,18 @@ class Verifier {
       std::optional<Call> call = relaxed(o);
       is_relaxed.push_back(call.has_value());
       if (!call) continue;
-      const bool is_write = call->f == "write" || call->f == "put";
-      if (!is_write || written.emplace(call->f, call->input.kind()).second) calls.push_back(std::move(*call));
+      const bool is_plain =
+          std::ranges::count(std::array{"write", "put", "enqueue", "dequeue", "push", "pop"}, call->f) > 0;
+      if (!is_plain || written.emplace(call->f, call->input.kind()).second) calls.push_back(std::move(*call));
     }
     const Bystanders bystanders(model_.kind, certificate_.initial, kept, calls);
     const std::set<OperationIndex> context(proof.context.begin(), proof.context.end());
     std::map<std::pair<std::string_view, Value>, std::size_t> used;
     for (OperationIndex o = 0; o < is_relaxed.size(); ++o) {
       if (!is_relaxed[o]) continue;
-      const Call call = without_result(duties_.of(o).call);
+      const Call recorded = duties_.of(o).call, call = without_result(recorded);
+      // In the context it may take anything, and so stands for another removal.
+      if (bystanders.took_other_element(recorded) && !context.contains(o)) continue;
       const std::size_t uses = bystanders.uses(call);
       if (uses == 0 || used[bystanders.kind(call)]++ >= uses || context.contains(o)) continue;
       return fmt::format("{} may have happened and could make a difference, but is not in the context",

@@ -37,17 +37,13 @@ struct Turnover {
     std::erase_if(core, [](const Fact* fact) { return fact->call.failed; });  // refused: it put nothing in
   }
 
-  [[nodiscard]] FactList insertions_of(const Value& value) const {
-    FactList found = insertions;
-    std::erase_if(found, [&](const Fact* fact) { return fact->call.input != value; });
-    return found;
-  }
+  [[nodiscard]] FactList insertions_of(const Value& value) const { return effects(facts, words.insert, value); }
 
   // Removals that may have taken the value before the observer had returned, the observer not among them.
   [[nodiscard]] std::size_t takers(const Value& value, const Fact& observer) const {
-    return static_cast<std::size_t>(std::count_if(removals.begin(), removals.end(), [&](const Fact* taker) {
-      const bool may_have = !taker->certain() || taker->call.output == value;
-      return taker != &observer && may_have && !before(observer, *taker);
+    return static_cast<std::size_t>(std::ranges::count_if(facts.all(), [&](const Fact& taker) {
+      const bool may_have = !taker.certain() || taker.call.output == value;
+      return may_have && may_take_effect(taker, words.remove) && &taker != &observer && !before(observer, taker);
     }));
   }
   [[nodiscard]] std::size_t at_first(const Value& value) const {
@@ -56,7 +52,7 @@ struct Turnover {
   // More of it were certainly inside when the observer began than can have been taken until it returned.
   [[nodiscard]] bool surely_inside(const Value& value, const Fact& observer) const {
     std::size_t inside = at_first(value);
-    for (const Fact* insertion : insertions) inside += insertion->call.input == value && before(*insertion, observer);
+    for (const Fact* insertion : insertions_of(value)) inside += before(*insertion, observer);
     return inside > takers(value, observer);
   }
 };
@@ -96,7 +92,7 @@ std::optional<Naming> taken_too_often(const Turnover& c, const Fact& removal) {
   const std::size_t first = c.at_first(value);
   std::size_t there = first, taken = 0;
   const Fact* other = nullptr;
-  for (const Fact* insertion : c.insertions) there += insertion->call.input == value && !before(removal, *insertion);
+  for (const Fact* insertion : c.insertions_of(value)) there += !before(removal, *insertion);
   for (const Fact* taker : c.removals) {
     if (!taker->certain() || taker->call.output != value || taker->returned > removal.returned) continue;
     ++taken;
@@ -166,7 +162,8 @@ std::optional<Naming> classify_fifo_queue(const Facts& facts, const Value& initi
                   fmt::format("{}, although {} was in the queue from the beginning and no client had dequeued it yet.",
                               start, shown(older)));
     }
-    for (const Fact* older : c.insertions) {
+    for (const Fact* older : c.core) {
+      if (older->call.f != "enqueue") continue;
       const Value& value = older->call.input;
       const bool ahead = std::all_of(sources.begin(), sources.end(),
                                      [&](const Fact* source) { return source != older && before(*older, *source); });

@@ -11,14 +11,16 @@ bool before(const Fact& a, const Fact& b) { return a.certain() && a.returned < b
 FactList effects(const Facts& facts, std::string_view f) {
   FactList found;
   for (const Fact& fact : facts.all()) {
-    if (fact.call.f == f && !fact.failed() && !fact.call.failed) found.push_back(&fact);
+    if (may_take_effect(fact, f)) found.push_back(&fact);
   }
   return found;
 }
 
 FactList effects(const Facts& facts, std::string_view f, const Value& argument) {
-  FactList found = effects(facts, f);
-  std::erase_if(found, [&](const Fact* fact) { return fact->call.input != argument; });
+  FactList found;
+  for (const Fact& fact : facts.all()) {
+    if (fact.call.input == argument && may_take_effect(fact, f)) found.push_back(&fact);
+  }
   return found;
 }
 

@@ -15,6 +15,9 @@ using FactList = std::vector<const Fact*>;
 // a had certainly returned when b was invoked.
 bool before(const Fact& a, const Fact& b);
 
+inline bool may_take_effect(const Fact& fact, std::string_view f) {
+  return fact.call.f == f && !fact.failed() && !fact.call.failed;
+}
 // The operations of one function that may take effect, so none that was refused; with an argument: only those with it.
 FactList effects(const Facts& facts, std::string_view f);
 FactList effects(const Facts& facts, std::string_view f, const Value& argument);

@@ -72,15 +72,10 @@ Items arrange(const std::vector<Call>& calls, const std::vector<std::uint32_t>& 
 
 }  // namespace
 
-Items random_items(const Kind& kind, Rng& rng, double open_insertions, double open_removals) {
-  std::vector<Call> calls;
-  const std::int64_t values = rng.between(1, 4);
-  for (std::int64_t v = 0; v < values; ++v) {
-    calls.push_back(insertion(kind, v));
-    if (rng.chance(0.8)) calls.push_back(removal(kind, v));
-    if (rng.chance(0.02)) calls.push_back(removal(kind, rng.between(0, values)));
-  }
-  while (rng.chance(0.3) && calls.size() < 9) calls.push_back(removal(kind, {}));
+namespace {
+
+Items at_random_times(const Kind& kind, const std::vector<Call>& calls, Rng& rng, double open_insertions,
+                      double open_removals) {
   std::vector<std::pair<std::uint64_t, std::uint32_t>> stamped;
   const std::uint64_t span = calls.size() * 6, longest = 1 + rng.below(span);
   for (std::uint32_t c = 0; c < calls.size(); ++c) {
@@ -93,6 +88,30 @@ Items random_items(const Kind& kind, Rng& rng, double open_insertions, double op
   std::vector<std::uint32_t> events;
   for (const auto& [stamp, c] : stamped) events.push_back(c);
   return arrange(calls, events);
+}
+
+}  // namespace
+
+Items repeating_items(const Kind& kind, Rng& rng, std::int64_t most, double open) {
+  std::vector<Call> calls;
+  for (const std::int64_t count = rng.between(2, most - 1); std::ssize(calls) < count;) {
+    const std::int64_t value = rng.between(0, 1);
+    calls.push_back(rng.chance(0.2) ? removal(kind, {}) : insertion(kind, value));
+    if (calls.back().f == kind.insert && rng.chance(0.7)) calls.push_back(removal(kind, value));
+  }
+  return at_random_times(kind, calls, rng, open, open);
+}
+
+Items random_items(const Kind& kind, Rng& rng, double open_insertions, double open_removals) {
+  std::vector<Call> calls;
+  const std::int64_t values = rng.between(1, 4);
+  for (std::int64_t v = 0; v < values; ++v) {
+    calls.push_back(insertion(kind, v));
+    if (rng.chance(0.8)) calls.push_back(removal(kind, v));
+    if (rng.chance(0.02)) calls.push_back(removal(kind, rng.between(0, values)));
+  }
+  while (rng.chance(0.3) && calls.size() < 9) calls.push_back(removal(kind, {}));
+  return at_random_times(kind, calls, rng, open_insertions, open_removals);
 }
 
 namespace {
@@ -226,7 +245,7 @@ void expect_truth(const Kind& kind, const Items& items, Tally& tally) {
     ASSERT_TRUE(proves(kind, items, found->order)) << to_text(items);
     return;
   }
-  ASSERT_TRUE(open_removals || !found->core.empty());
+  ASSERT_TRUE(open_removals || !kind.names_core || !found->core.empty());
   ASSERT_EQ(truth(kind, cut_after(items, found->died_at)), VerdictKind::invalid) << "up to " << found->died_at << "\n"
                                                                                  << to_text(items);
   if (!found->core.empty() && !lasting(kind, items, found->core)) {

@@ -20,6 +20,7 @@ struct Kind {
   std::string_view model;
   std::string_view insert, remove;
   Monitor monitor;
+  bool names_core = true;
 };
 extern const Kind stack, priority_queue, fifo_queue, unordered_queue;
 
@@ -28,6 +29,9 @@ std::uint64_t histories(std::uint64_t ordinarily);
 
 // Random calls on up to four values, most of them inserted once, with random intervals; insertions and removals may be open.
 Items random_items(const Kind& kind, Rng& rng, double open_insertions, double open_removals);
+
+// Up to `most` calls on two values, with random intervals. Most removals return a value that some insertion has.
+Items repeating_items(const Kind& kind, Rng& rng, std::int64_t most, double open);
 
 // Calls each small history over two values: up to `most` calls, each with every interval, the last event of any of them missing or not.
 void for_each_small(const Kind& kind, std::size_t most, bool open, const std::function<void(const Items&)>& visit);
