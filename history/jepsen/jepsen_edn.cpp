@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "edn.hpp"
+#include "edn_fast.hpp"
 #include "faults/fault_names.hpp"
 #include "json/json.hpp"
 #include "mapping/events.hpp"
@@ -191,7 +192,9 @@ class EventFile {
       : input_(input), recorder_(recorder), kv_(kv && !recorder.maps_events()) {}
 
   Result<void> read() {
+    FastEdn fast(recorder_, input_.at_end() ? input_.window().size() + 1 : 0);
     for (;;) {
+      if (any_event_ && !closed_ && !kv_) consume(input_.window().substr(0, fast.take(input_.window(), line_).bytes));
       EdnParser parser(input_.window());
       const Step step = next(parser);
       if (parser.reached_end() && !input_.at_end()) {  // more text may change the answer

@@ -1,4 +1,4 @@
-// The fast path for native lines against the general parser. A blank after the first brace makes the fast path step
+// The fast paths for JSON lines and EDN against the general parsers. A blank after the first brace makes the fast path step
 // aside and changes nothing else, so each text is read twice and must mean the same.
 #include "random_values.hpp"
 #include "support.hpp"
@@ -28,9 +28,9 @@ std::string without_place(const Error& error) {
   return column == std::string::npos ? out : out.substr(0, column);
 }
 
-void expect_same(const std::string& text) {
-  const auto fast = read_history(text, {.format = Format::jsonl}, "h");
-  const auto general = read_history(for_the_general_parser(text), {.format = Format::jsonl}, "h");
+void expect_same(const std::string& text, Format format = Format::jsonl) {
+  const auto fast = read_history(text, {.format = format}, "h");
+  const auto general = read_history(for_the_general_parser(text), {.format = format}, "h");
   ASSERT_EQ(fast.ok(), general.ok()) << text << (fast.ok() ? general.error() : fast.error()).to_string();
   if (!fast.ok()) {
     EXPECT_EQ(without_place(fast.error()), without_place(general.error())) << text;
@@ -91,6 +91,23 @@ std::string plain_history(Rng& rng) {
     text += native_line(i, event);
   }
   return text;
+}
+
+TEST(FastEdn, AgreesWithTheGeneralParserOnMutatedFiles) {
+  const std::vector<std::string_view> pieces{"",  "0", "-",  ".", "N",  "/",  ",",   " ",        ":",       "[", "]",
+                                             "{", "}", "#_", ";", "\r", "\n", "nil", ":f :read", ":key 1 ", ":a"};
+  for (std::uint64_t seed = 0; seed < scaled(5'000U); ++seed) {
+    Rng rng(seed);
+    const History history = read_history(plain_history(rng), {.format = Format::jsonl}, "h").value().history;
+    std::string text = write_history(history, Format::jepsen_edn).value().text;
+    for (std::uint64_t changes = rng.below(3); changes > 0; --changes) {
+      const std::size_t at = rng.below(text.size());
+      // The blank of for_the_general_parser() must stay outside strings.
+      if (text[at] != '"') text.replace(at, rng.below(2), rng.pick(pieces));
+    }
+    expect_same(text, Format::jepsen_edn);
+    if (HasFailure()) FAIL() << "seed " << seed;
+  }
 }
 
 // The same lines as other programs write them: fields in any order, some left out, blanks, carriage returns, times that go back.
