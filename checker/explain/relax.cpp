@@ -24,10 +24,6 @@ Call without_result(const Call& call) {
 }
 
 bool is_register(const ModelView& model) { return model.name == "register" || model.name == "cas-register"; }
-bool is_container(const ModelView& model) {
-  return model.name == "fifo-queue" || model.name == "unordered-queue" || model.name == "stack" ||
-         model.name == "priority-queue";
-}
 bool inserts(const Call& call) { return call.f == "enqueue" || call.f == "push"; }
 bool removes(const Call& call) { return call.f == "dequeue" || call.f == "pop"; }
 
@@ -85,7 +81,7 @@ class Demand {
       if (failed_cas_ > 0 && item.call.f == "cas") looked_at_.insert(plain(cas_from(item.call)));
     }
     if (register_) follow_cas_chains(loose);
-    if (is_container(model) && !model.initial.is_null())
+    if (is_queue_or_stack(model) && !model.initial.is_null())
       std::ranges::copy(elements_of(model.initial), std::inserter(inserted_, inserted_.end()));
     for (const Item& item : kept) {
       if (inserts(item.call)) inserted_.insert(item.call.input);
@@ -104,7 +100,7 @@ class Demand {
 
   // Whether a container's call, with the result that it had, is about no element of the kept ones.
   [[nodiscard]] bool is_about_other_element(const Call& call) const {
-    if (!is_container(model_) || refused_) return false;
+    if (!is_queue_or_stack(model_) || refused_) return false;
     if (inserts(call)) return !removed_.contains(call.input);
     return removes(call) && call.result_known && !inserted_.contains(call.output);
   }
@@ -129,7 +125,7 @@ class Demand {
     if (model_.name == "counter") return room_ ? static_cast<std::size_t>(*room_ / *added(call)) : SIZE_MAX;
     if (model_.name == "set") return of_set(call);
     if (model_.name == "kv") return kv_ == KvKind::texts ? of_kv(call) : SIZE_MAX;
-    if (is_container(model_)) {
+    if (is_queue_or_stack(model_)) {
       if (refused_) return SIZE_MAX;               // anything could have made it full
       if (removes(call)) return inserted_.size();  // one for each element that could be in the way
       const auto removed = removed_.find(call.input);
@@ -229,12 +225,17 @@ class Demand {
 
 }  // namespace
 
+bool is_queue_or_stack(const ModelView& model) {
+  return model.name == "fifo-queue" || model.name == "unordered-queue" || model.name == "stack" ||
+         model.name == "priority-queue";
+}
+
 bool is_blind(const ModelView& model, const Call& call) {
   return (is_register(model) && call.f == "write") || (model.name == "kv" && call.f == "put");
 }
 
 bool may_hold_nil(const ModelView& model, const Items& items) {
-  if (!is_container(model)) return false;
+  if (!is_queue_or_stack(model)) return false;
   const auto first = model.initial.is_null() ? std::span<const Value>() : elements_of(model.initial);
   const auto inserts_nil = [](const Item& item) { return inserts(item.call) && item.call.input.is_null(); };
   return std::any_of(first.begin(), first.end(), [](const Value& value) { return value.is_null(); }) ||
@@ -245,7 +246,7 @@ bool settles(const ModelView& model, const Call& call, bool holds_nil) {
   if (is_blind(model, call)) return true;
   const bool locks = (model.name == "mutex" || model.name == "fenced-mutex") && call.f == "acquire";
   const bool found_nothing =
-      is_container(model) && !holds_nil && removes(call) && call.result_known && call.output.is_null();
+      is_queue_or_stack(model) && !holds_nil && removes(call) && call.result_known && call.output.is_null();
   return (locks || found_nothing) && !model.refusal({}, {}, call);
 }
 

@@ -21,6 +21,8 @@ struct KeptItems {
   std::uint32_t since = none;  // an index, kept; or none
 };
 
+bool is_queue_or_stack(const ModelView& model);
+
 // True for a call after which the state does not depend on what was before, and which is legal at the beginning.
 // `holds_nil`: nil may be an element of the queue or stack, so a removal that returned it need not have found nothing.
 bool settles(const ModelView& model, const Call& call, bool holds_nil = false);

@@ -1,6 +1,7 @@
 #include "shrink.hpp"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -17,6 +18,9 @@ constexpr std::size_t max_items = 3'000'000;
 constexpr std::size_t max_passes = 60;  // over everything, at least
 // Starting points tried: the nearest ones, then ever farther ones.
 constexpr std::size_t near_starts = 8;
+// Of a container whose elements repeat, a relaxed operation stays as an open one. That makes a longer core harder to
+// confirm, and no easier to read.
+constexpr std::size_t most_halved = 40;
 
 // What the operation needs the object to hold, if it is a read or a cas.
 std::optional<Value> needed_value(const Call& call) {
@@ -47,6 +51,10 @@ class Shrinker {
     const auto earliest = std::ranges::find(items_, focus_.earliest_start, &Item::operation);
     if (focus_.earliest_start != none) choice_ = starting_at(static_cast<std::uint32_t>(earliest - items_.begin()));
     choose_start();
+    if (relax_repeated_elements() && kept().size() > most_halved) {
+      first_doubt_ = "its elements repeat, so that only many operations together tell them apart";
+      return result(/*all_tried=*/false);
+    }
     halve();
     advance_start();
     show_old_values();
@@ -178,6 +186,27 @@ class Shrinker {
     std::sort(indices.begin(), indices.end(),
               [&](auto a, auto b) { return items_[a].completed < items_[b].completed; });
     return indices;
+  }
+
+  // A container's operations on one value vanish if they are relaxed together. False unless there are few values, which
+  // repeat.
+  bool relax_repeated_elements() {
+    constexpr std::size_t most_values = 32;
+    if (!is_queue_or_stack(model_)) return false;
+    std::map<Value, std::vector<std::uint32_t>> by_element;
+    const std::vector<std::uint32_t> candidates = kept();
+    for (const std::uint32_t i : candidates) {
+      const Call& call = items_[i].call;
+      by_element[call.input.is_null() ? call.output : call.input].push_back(i);
+      if (by_element.size() > most_values) return false;
+    }
+    if (candidates.size() <= 3 * by_element.size()) return false;
+    for (const auto& [element, operations] : by_element) {
+      KeptItems choice = choice_;
+      for (const std::uint32_t i : operations) choice.kept[i] = false;
+      accept(std::move(choice));
+    }
+    return true;
   }
 
   void halve() {

@@ -178,12 +178,14 @@ class BruteForce {
   }
 
   bool first_visit(const State& state) {
-    std::vector<std::size_t>& seen = visited_[placed_];
+    std::uint64_t hash = 0;
+    if constexpr (requires { model_.hash(state); }) hash = model_.hash(state);
+    std::vector<std::size_t>& seen = visited_[{std::hash<std::vector<bool>>()(placed_), hash}];
     for (const std::size_t other : seen) {
-      if (model_.equal(states_[other], state)) return false;
+      if (states_[other].first == placed_ && model_.equal(states_[other].second, state)) return false;
     }
     seen.push_back(states_.size());
-    states_.push_back(state);
+    states_.emplace_back(placed_, state);
     return true;
   }
 
@@ -198,8 +200,9 @@ class BruteForce {
   std::size_t completed_left_ = 0;
   std::size_t fewest_left_ = SIZE_MAX;
   bool out_of_steps_ = false;
-  std::map<std::vector<bool>, std::vector<std::size_t>> visited_;  // indices into states_
-  std::vector<State> states_;
+  // Indices into states_, by the hashes of what is placed and of the state.
+  std::map<std::pair<std::size_t, std::uint64_t>, std::vector<std::size_t>> visited_;
+  std::vector<std::pair<std::vector<bool>, State>> states_;
   BruteForceResult result_;
 };
 
