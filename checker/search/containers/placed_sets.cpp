@@ -28,7 +28,7 @@ PlacedSets::Id PlacedSets::with(Id id, std::uint32_t item) {
 }
 
 PlacedSets::Id PlacedSets::intern(Key key) {
-  const auto [entry, is_new] = by_key_.try_emplace(std::move(key), Entry{.id = static_cast<Id>(by_id_.size())});
+  const auto [entry, is_new] = sets_by_key_.try_emplace(std::move(key), Entry{.id = static_cast<Id>(by_id_.size())});
   if (is_new) {
     constexpr std::size_t overhead = 160;  // of the table's node and two allocations
     by_id_.push_back(&*entry);

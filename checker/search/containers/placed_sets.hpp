@@ -55,7 +55,7 @@ class PlacedSets {
 
   const Items& items_;
   const std::vector<std::uint32_t> members_;
-  std::unordered_map<Key, Entry, KeyHash> by_key_;  // never iterated
+  std::unordered_map<Key, Entry, KeyHash> sets_by_key_;  // never iterated
   std::vector<const std::pair<const Key, Entry>*> by_id_;
   EventIndex horizon_ = 0;
   std::uint64_t bytes_ = 0;

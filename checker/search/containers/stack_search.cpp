@@ -111,7 +111,7 @@ class StackSearch {
   }
 
   void visit(const Configuration& at) {
-    if (!reached_.insert(std::uint64_t{at.placed} << 32 | at.frame).second) return;
+    if (!reached_pairs_.insert(std::uint64_t{at.placed} << 32 | at.frame).second) return;
     most_placed_ = std::max(most_placed_, at.completed);
     pending_.push_back(static_cast<std::uint32_t>(configurations_.size()));
     configurations_.push_back(at);
@@ -143,7 +143,7 @@ class StackSearch {
   std::map<std::pair<PlacedSets::Id, Value>, std::uint32_t> frame_numbers_;
   std::vector<Configuration> configurations_;
   std::vector<std::uint32_t> pending_;
-  std::unordered_set<std::uint64_t> reached_, exits_;  // each a set and a frame; never iterated
+  std::unordered_set<std::uint64_t> reached_pairs_, exits_;  // each a set and a frame; never iterated
   std::uint64_t links_ = 0;
   std::uint32_t most_placed_ = 0;
 };
