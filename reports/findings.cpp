@@ -1,4 +1,6 @@
 // The findings of a report: one for each cause, and which of them leads.
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include <faultline/causes.hpp>

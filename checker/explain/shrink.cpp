@@ -381,7 +381,7 @@ Core shrink(const ModelView& model, const Items& items, const SearchResult& foun
   }
   // An engine may have died of what operations in flight were to return later (which token an acquisition will be given):
   // then the cut is legal, and the whole is not. So a cut counts only once a search has refuted it. A register's engines
-  // never look ahead, and an excerpt is refuted already.
+  // never look ahead.
   const bool is_cut_refuted = model.name == "register" || model.name == "cas-register";
   const auto shrunk_until = [&](EventIndex last) -> std::optional<Core> {
     const Items until = cut(items, last);

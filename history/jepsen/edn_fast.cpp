@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "bytes/byte_set.hpp"
 #include "edn.hpp"
 #include "json/scanning.hpp"
 #include "recording/fields.hpp"

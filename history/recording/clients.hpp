@@ -23,7 +23,7 @@ class Clients {
   std::optional<Complaint> number(RawEvent& raw);
 
   // Whether a client's number may be taken as it stands.
-  [[nodiscard]] bool plain() const { return names_.empty() && file_.empty(); }
+  [[nodiscard]] bool plain() const { return names_.empty() && file_.empty() && unnamed_line_ == 0; }
   void seen(Process process) { largest_ = process > largest_ ? process : largest_; }
 
  private:

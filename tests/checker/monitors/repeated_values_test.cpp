@@ -69,8 +69,8 @@ TEST(RepeatedValues, LongHistoriesOfFewClientsTakeFewStepsAndAreVerified) {
       const Verdict verdict = check(history, kind.model, options).value();
       EXPECT_EQ(verdict.kind, flaw == Flaw::none ? VerdictKind::valid : VerdictKind::invalid) << kind.model;
       EXPECT_LT(verdict.cost.configurations, 100'000U) << kind.model;
-      if (flaw == Flaw::none)
-        EXPECT_EQ(verify(history, verdict, options).value().outcome, Verification::Outcome::confirmed);
+      if (flaw != Flaw::none) continue;
+      EXPECT_EQ(verify(history, verdict, options).value().outcome, Verification::Outcome::confirmed);
     }
   }
 }

@@ -10,6 +10,8 @@
 
 #include <fmt/format.h>
 
+#include <faultline/live/traffic.hpp>
+
 #include "adapters/live/local/procfs.hpp"
 #include "adapters/live/local/spawn.hpp"
 #include "adapters/platform/process_group.hpp"
