@@ -11,6 +11,23 @@ namespace faultline {
 
 namespace {
 
+struct IntegerRange {
+  std::int64_t low = std::numeric_limits<std::int64_t>::max();
+  std::int64_t high = std::numeric_limits<std::int64_t>::min();
+  std::size_t count = 0;
+  std::vector<std::int64_t> sample;
+
+  void add(const Value& value) {
+    if (value.is_integer()) {
+      low = std::min(low, value.as_integer());
+      high = std::max(high, value.as_integer());
+      if (++count % 1021 == 0) sample.push_back(value.as_integer());
+    } else if (value.is_list()) {
+      for (const Value& item : value.as_list()) add(item);
+    }
+  }
+};
+
 // Values to dense ids, in order of first appearance. Integers within a range comparable to the number of operations, by
 // far the most common case, go through a table without hashing; other values through a hash map that is only ever
 // looked up.
@@ -19,12 +36,20 @@ class ValueIds {
   explicit ValueIds(EmptyText empty_text) : empty_text_(empty_text) {}
 
   // The integers to expect and how many operations there are.
-  void expect(std::int64_t low, std::int64_t high, std::size_t operations, registers::Meter& meter) {
-    if (low > high) return;
-    const auto range = static_cast<std::uint64_t>(high) - static_cast<std::uint64_t>(low);
-    if (range >= 8 * static_cast<std::uint64_t>(operations) + 1024) return;
+  void expect(IntegerRange integers, std::size_t operations, registers::Meter& meter) {
+    if (integers.count == 0) return;
+    auto low = static_cast<std::uint64_t>(integers.low);
+    auto range = static_cast<std::uint64_t>(integers.high) - low;
+    if (range >= 8 * static_cast<std::uint64_t>(operations) + 1024) {
+      if (integers.sample.empty()) return;
+      // One stray value, such as a wrong read's, must not send all the others through the hash map.
+      const auto median = integers.sample.begin() + std::ssize(integers.sample) / 2;
+      std::ranges::nth_element(integers.sample, median);
+      low = static_cast<std::uint64_t>(*median) - operations;
+      range = 2 * operations;
+    }
     if (!meter.may_hold((range + 1) * sizeof(ValueId))) return;
-    low_ = low;
+    low_ = static_cast<std::int64_t>(low);
     table_.assign(range + 1, none);
   }
 
@@ -55,20 +80,6 @@ class ValueIds {
   std::vector<ValueId> table_;
   std::unordered_map<Value, ValueId> others_;
   ValueId next_ = 0;
-};
-
-struct IntegerRange {
-  std::int64_t low = std::numeric_limits<std::int64_t>::max();
-  std::int64_t high = std::numeric_limits<std::int64_t>::min();
-
-  void add(const Value& value) {
-    if (value.is_integer()) {
-      low = std::min(low, value.as_integer());
-      high = std::max(high, value.as_integer());
-    } else if (value.is_list()) {
-      for (const Value& item : value.as_list()) add(item);
-    }
-  }
 };
 
 // A cas once its two values are known: one that succeeded without a change is a read, one that may have is nothing.
@@ -116,7 +127,7 @@ class HistoryCompiler {
       range.add(history_.value(history_.invoked(o)));
       if (history_.completed(o) != none) range.add(history_.value(history_.completed(o)));
     }
-    ids_.expect(range.low, range.high, operations.size(), meter);
+    ids_.expect(std::move(range), operations.size(), meter);
     RegisterProblem problem;
     problem.initial = ids_.id(rules_.initial);
     if (meter.may_hold(operations.size() * sizeof(RegisterOperation))) problem.operations.reserve(operations.size());
@@ -204,7 +215,7 @@ RegisterProblem compile(const Items& items, const Value& initial, const Budget& 
     range.add(item.call.input);
     range.add(item.call.output);
   }
-  ids.expect(range.low, range.high, items.size(), meter);
+  ids.expect(std::move(range), items.size(), meter);
   RegisterProblem problem;
   problem.initial = ids.id(initial);
   if (meter.may_hold(items.size() * sizeof(RegisterOperation))) problem.operations.reserve(items.size());

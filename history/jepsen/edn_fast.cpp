@@ -37,21 +37,6 @@ const char* past_plain_form(const char* at) {
   return parser.at() == text.size() ? form : std::nullopt;
 }
 
-const char* edn_event_type(const char* at, EventType& type) {
-  if (eat(at, ":invoke")) {
-    type = EventType::invoke;
-  } else if (eat(at, ":ok")) {
-    type = EventType::ok;
-  } else if (eat(at, ":fail")) {
-    type = EventType::fail;
-  } else if (eat(at, ":info")) {
-    type = EventType::info;
-  } else {
-    return nullptr;
-  }
-  return at;
-}
-
 }  // namespace
 
 [[gnu::flatten]] FastJsonl::Taken FastEdn::take(std::string_view window, std::uint64_t line) {
@@ -81,7 +66,7 @@ const char* FastEdn::event(const char* at, std::uint32_t line) {
       at = natural(at, time);
       row.time = Instant(Duration(time));
     } else if (names(":type ", Field::type)) {
-      at = edn_event_type(at, row.type);
+      at = eat(at, ":") ? scanning::event_type_name(at, row.type) : nullptr;
     } else if (names(":process ", Field::process)) {
       at = natural(at, row.process);
     } else if (names(":f ", Field::f)) {

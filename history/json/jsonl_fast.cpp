@@ -51,17 +51,7 @@ const char* flat_list(const char* at, std::vector<Value>& items) {
 }
 
 [[gnu::always_inline]] inline const char* event_type(const char* at, EventType& type) {
-  if (eat(at, "\"invoke\"")) {
-    type = EventType::invoke;
-  } else if (eat(at, "\"ok\"")) {
-    type = EventType::ok;
-  } else if (eat(at, "\"fail\"")) {
-    type = EventType::fail;
-  } else if (eat(at, "\"info\"")) {
-    type = EventType::info;
-  } else {
-    return nullptr;
-  }
+  if (!eat(at, "\"") || (at = scanning::event_type_name(at, type)) == nullptr || !eat(at, "\"")) return nullptr;
   return at;
 }
 

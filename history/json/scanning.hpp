@@ -6,6 +6,8 @@
 #include <bit>
 #include <cstring>
 
+#include <faultline/history.hpp>
+
 #include "numbers.hpp"
 
 namespace faultline::scanning {
@@ -15,6 +17,22 @@ bool eat(const char*& at, const char (&word)[N]) {
   if (std::memcmp(at, word, N - 1) != 0) return false;
   at += N - 1;
   return true;
+}
+
+// `invoke`, `ok`, `fail` or `info`. nullptr otherwise; does not look at what follows.
+[[gnu::always_inline]] inline const char* event_type_name(const char* at, EventType& type) {
+  if (eat(at, "invoke")) {
+    type = EventType::invoke;
+  } else if (eat(at, "ok")) {
+    type = EventType::ok;
+  } else if (eat(at, "fail")) {
+    type = EventType::fail;
+  } else if (eat(at, "info")) {
+    type = EventType::info;
+  } else {
+    return nullptr;
+  }
+  return at;
 }
 
 // The next eight bytes, the first of them lowest.

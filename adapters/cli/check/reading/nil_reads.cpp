@@ -26,6 +26,24 @@ bool has_read_nil(const History& history, OperationIndex o, std::string_view mod
   return result.is_null() && (mapped::is_read(f) || tells_previous);
 }
 
+// Whether each of these reads can be moved to the beginning of a legal order, where the register does hold nil. It can if
+// whatever completed before it is legal there too. That is the usual case, and spares a second check.
+bool are_initial_reads(const History& history, const std::vector<OperationIndex>& nil_reads) {
+  std::vector<EventIndex> first_other(history.keys().size(), none);
+  for (OperationIndex o = 0; o <= nil_reads.back(); ++o) {
+    const bool is_read = history.functions()[history.operation_function(o)] == "read";
+    const Value& asked = history.value(history.invoked(o));
+    const bool expected_value = asked.is_pair() && !asked.as_list()[0].is_null();
+    EventIndex& first = first_other[history.operation_key_id(o)];
+    if (std::ranges::binary_search(nil_reads, o)) {
+      if (!is_read || first < history.invoked(o)) return false;
+    } else if (history.outcome(o) == Outcome::ok || (history.outcome(o) == Outcome::fail && !expected_value)) {
+      first = std::min(first, history.completed(o));
+    }
+  }
+  return true;
+}
+
 // The read of nil that a counterexample needs, or none.
 OperationIndex refuted_read(const Verdict& strict, const std::vector<OperationIndex>& nil_reads) {
   for (const Anomaly& anomaly : strict.anomalies) {
@@ -72,6 +90,9 @@ std::string nil_read_caveat(const ReadResult& read, const Verdict& verdict, cons
         client(history, history.invoked(nil_reads.front())), place(history, history.completed(nil_reads.front())),
         verdict.model);
   }
+  const bool is_register = verdict.model == "register" || verdict.model == "cas-register";
+  if (is_register && !verdict.consistency && options.initial.is_null() && are_initial_reads(history, nil_reads))
+    return {};
   options.nil_read = NilRead::value;
   const VerdictKind kind = check_briefly(history, verdict.model, options, verdict.cost.configurations);
   if (kind == VerdictKind::valid) return {};
