@@ -83,11 +83,7 @@ std::optional<SearchResult> monitor(const M& model, const Items& items, const Bu
   if constexpr (std::is_same_v<M, UnorderedQueue>) return monitor_queue(items, QueueKind::unordered, budget);
   if constexpr (std::is_same_v<M, Set>) return monitor_set(items, budget);
   if constexpr (std::is_same_v<M, Stack>) return monitor_stack(items, budget);
-  if constexpr (std::is_same_v<M, PriorityQueue>) {
-    bool least_first = false;
-    if constexpr (requires { model.least_first; }) least_first = model.least_first;
-    return monitor_priority_queue(items, budget, least_first);
-  }
+  if constexpr (std::is_same_v<M, PriorityQueue>) return monitor_priority_queue(items, budget, model.least_first);
   if constexpr (std::is_same_v<M, UniqueIds>) return monitor_unique_ids(items, budget);
   if constexpr (std::is_same_v<M, AppendList>) return monitor_append_list(items, budget);
   if constexpr (std::is_same_v<M, FencedMutex>) return monitor_fenced_mutex(items, budget);

@@ -10,11 +10,13 @@
 #include <faultline/text.hpp>
 
 #include "explain/classes/classify.hpp"
+#include "models/words.hpp"
 #include "original.hpp"
 #include "recording.hpp"
 #include "registers/alternation.hpp"
 #include "registers/versions.hpp"
 #include "registers/widest.hpp"
+#include "set_elements.hpp"
 #include "txn/excerpt.hpp"
 
 namespace faultline {
@@ -377,6 +379,21 @@ bool is_hard_to_confirm(const Shrunk& shrunk) {
   return shrunk.anomaly.prefix.empty() && shrunk.core.items.size() > most_easy;
 }
 
+// Nullopt unless the violation is about a few elements of a large set.
+std::optional<Shrunk> shrink_by_elements(const History& history, const ModelView& model, const Items& items,
+                                         const Engine& engine, const Budget& budget, const Stop& is_overdue) {
+  const std::optional<FewElements> few = few_elements(model, items, engine, budget);
+  if (!few) return std::nullopt;
+  const SearchResult found = engine(few->items, budget);
+  if (found.kind != VerdictKind::invalid) return std::nullopt;
+  Shrunk shrunk = shrink_and_name(history, model, few->items, found, engine, budget, is_overdue, nullptr);
+  if (std::ranges::any_of(shrunk.core.items, [](const Item& item) { return item.call.f == "read"; }))
+    shrunk.anomaly.elements = few->elements;
+  if (shrunk.anomaly.name == "no-legal-order")
+    shrunk.anomaly.sentence += fmt::format(" Of the set, only {} is shown.", models::shown(few->elements, '{', '}'));
+  return shrunk;
+}
+
 }  // namespace
 
 Anomaly explain(const History& history, const ModelView& model, const Items& items, const SearchResult& found,
@@ -386,6 +403,8 @@ Anomaly explain(const History& history, const ModelView& model, const Items& ite
     anomaly = with_versions_applied(history, items, core, std::move(anomaly));
     return with_recording_remark(history, model, items, core.items, std::move(anomaly), engine, budget);
   };
+  if (auto shrunk = shrink_by_elements(history, model, items, engine, budget, is_overdue))
+    return finished(shrunk->core, std::move(shrunk->anomaly));
   // If one timeout is all that runs out, this is an ordinary stale read or inversion, and a small core explains it better.
   auto priced = found.prices.empty() ? std::nullopt : priced_core(history, model, items, found, budget);
   if (priced && priced->timeouts > 1) return finished(priced->core, explain_priced(history, *priced));
@@ -469,6 +488,8 @@ History minimal_history(const History& history, const Anomaly& anomaly) {
     }
     if (event.type == EventType::invoke && parts[operation] == Part::relaxed)
       event.value = argument_of(history, operation);
+    if (anomaly.elements && event.type == EventType::ok && event.f == "read")
+      event.value = only_elements(event.value, *anomaly.elements);
     FL_ASSERT(minimal.append(std::move(event)).ok());
   }
   return minimal;

@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 
+#include "models/set_answers.hpp"
 #include "models/words.hpp"
 
 namespace faultline {
@@ -161,7 +162,7 @@ class Demand {
     if (removes(call)) ++removed_[call.output];
     if (call.f == "cas" && call.failed) ++failed_cas_;
     if (call.f == "cas") looked_at_.insert(plain(cas_from(call)));
-    if (call.f == "contains") looked_at_.insert(call.input);
+    if (call.f == "contains" || is_answered_change(call)) looked_at_.insert(call.input);
     if (call.f == "get" && register_) looked_at_.insert(plain(call.output));
     if (call.f == "add") added_.insert(call.input);
     removes_ = removes_ || call.f == "remove";

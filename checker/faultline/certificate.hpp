@@ -23,6 +23,9 @@
 // used open operations for a higher sum than those invoked so far are worth, so it is enough that no order obeys this one
 // limit. That holds for any prices, so they need no trust. The verifier's search is in proof/counting/priced_sweep.hpp.
 //
+// `elements` shortens the core of a large set. A legal order stays legal if the operations on all other elements are left
+// out, and the reads no longer show them. So the core is judged for these elements alone, which include the initial ones.
+//
 // `verify` shares only the history and the models with the rest of the checker; it derives afresh what each operation
 // means.
 #pragma once
@@ -53,6 +56,7 @@ struct KeyProof {
   OperationIndex since = none;          // invalid only: see above; a member of core, or none
   // Invalid only: each is the price of an operation of the context, and of all that ask for the same change.
   std::vector<std::pair<OperationIndex, std::uint32_t>> prices = {};
+  std::optional<std::vector<Value>> elements = {};  // invalid only, of a set: see above
 
   friend bool operator==(const KeyProof&, const KeyProof&) = default;
 };

@@ -96,6 +96,8 @@ struct Anomaly {
   bool is_culprit_certain = true;
   // The writes that the core's reads returned, as far as recorded versions tell. They need not be part of the proof.
   std::vector<OperationIndex> sources = {};
+  // Of a large set: the only elements, sorted, that the core and its reads are about. See certificate.hpp.
+  std::optional<std::vector<Value>> elements = {};
 };
 
 // How often a run reached a situation that some bugs need: "watches cancelled", 0.

@@ -15,7 +15,8 @@ std::optional<Value> kv_initial(const AnyModel& model);
 bool kv_is_register(const Items& items);
 bool kv_is_register(const History& history);
 
-// As kind_of(). The rules about `kv` also hold for a store of any values, if its keys are registers in this history.
+// As kind_of(). The rules about `kv` also hold for a store of any values, if its keys are registers in this history,
+// and those about `set` for one whose elements are removed, or whose changes answer.
 std::string_view kind_in(const AnyModel& model, const History& history);
 
 }  // namespace faultline

@@ -92,9 +92,6 @@ AnyModel fit(const M& model, const History& history, const CheckOptions& options
     if (options.capacity) return make_bounded(model, *options.capacity);
     if (has_nil(first_elements(model)) || inserts_nil(history)) return holding_nil(model);
   }
-  if constexpr (std::is_same_v<M, PriorityQueue>) {
-    if (model.least_first) return plain(M::name, model);
-  }
   return model;
 }
 

@@ -151,7 +151,9 @@ bool kv_is_register(const History& history) {
 
 std::string_view kind_in(const AnyModel& model, const History& history) {
   const std::string_view kind = kind_of(model);
-  return kind.empty() && kv_initial(model) && kv_is_register(history) ? Kv::name : kind;
+  if (!kind.empty()) return kind;
+  if (std::get<PlainModel>(model).name == Set::name) return Set::name;
+  return kv_initial(model) && kv_is_register(history) ? Kv::name : kind;
 }
 
 }  // namespace faultline

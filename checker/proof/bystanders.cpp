@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "models/set_answers.hpp"
+
 namespace faultline {
 
 namespace {
@@ -87,6 +89,7 @@ void Bystanders::note_core(const Call& call) {
   }
   if (call.f == "add" && model_ == "set") present_.insert(call.input);
   if (call.f == "contains" && call.result_known && call.output == Value(true)) wanted_.insert(call.input);
+  if (model_ == "set" && is_answered_change(call)) wanted_.insert(call.input);
   if (!call.result_known) return;
   if (call.f == "dequeue" || call.f == "pop") ++dequeued_[call.output];
   if (call.f == "get" && kind_ == Kind::register_like) wanted_.insert(same(call.output));

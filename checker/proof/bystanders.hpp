@@ -14,7 +14,8 @@
 //              text, an append by one whose result contains its text, once per occurrence. With appends and cas, or appends
 //              and values that are no texts: anything can matter.
 //   mutex      As register, with the two states of the lock for values.
-//   set        An addition, only of an element that a read or `contains` of the core has seen; once. Where something is
+//   set        An addition, only of an element that a read or `contains` of the core has seen, or for which an add or
+//              remove of the core has answered whether it was there; once. Where something is
 //              removed: as often as there are operations in the core, and removals of what may be inside likewise.
 //   queues     An element that nobody of the core dequeues could stay away, with whoever takes it; so enqueue v as often
 //              as the core dequeues v, dequeue as often as the core enqueues (or the queue holds elements at first). Of

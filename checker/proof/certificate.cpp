@@ -7,7 +7,8 @@
 //    {"key":"z","verdict":"unknown"}]}
 //
 // Before "events" there may be "returns":"previous", "least_first":true and "capacity":N, where the verdict rests on them.
-// An invalid key of a register may end with "prices":[[operation,price],…].
+// An invalid key of a register may end with "prices":[[operation,price],…], and one of a set with
+// "elements":[value,…].
 // A valid `mvcc` certificate has version 2: its "causes" leave out no revision but those of other clients.
 //
 // Operations are numbered from 0 in the order of their invocations. Values beyond JSON's own kinds are written as an
@@ -93,7 +94,8 @@ KeyProof proof_of(const Anomaly& anomaly) {
                  .core = anomaly.core,
                  .context = anomaly.context,
                  .since = anomaly.since,
-                 .prices = anomaly.prices};
+                 .prices = anomaly.prices,
+                 .elements = anomaly.elements};
   for (const PrefixStep& step : anomaly.prefix) proof.order.push_back(step.operation);
   return proof;
 }
@@ -175,6 +177,7 @@ void append_key(std::string& out, const KeyProof& proof) {
   prices.reserve(proof.prices.size());
   for (const auto& [operation, price] : proof.prices) prices.push_back(fmt::format("[{},{}]", operation, price));
   if (!prices.empty()) out += fmt::format(",\"prices\":[{}]", fmt::join(prices, ","));
+  if (proof.elements) out += ",\"elements\":" + value_json(Value::list(*proof.elements));
   out += '}';
 }
 
@@ -422,6 +425,11 @@ KeyProof key_from(const Json& json, std::size_t index) {
       proof.since = static_cast<OperationIndex>(Fields(json, place).take_number("since", none - 1));
     }
     if (fields.has("prices")) proof.prices = fields.take_prices("prices");
+    if (fields.has("elements")) {
+      const Value elements = value_from(fields.take("elements"), place);
+      if (!elements.is_list()) throw Malformed{fmt::format("{}: \"elements\": expected a list", place)};
+      proof.elements.emplace(elements.as_list().begin(), elements.as_list().end());
+    }
   }
   if (proof.kind != VerdictKind::unknown) proof.order = fields.take_operations("order");
   fields.finish();

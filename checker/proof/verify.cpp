@@ -23,6 +23,7 @@
 #include "judged_model.hpp"
 #include "models/custom.hpp"
 #include "models/set_answers.hpp"
+#include "models/words.hpp"
 #include "mvcc/old_certificates.hpp"
 #include "mvcc/verifier/verify.hpp"
 #include "txn/verifier/verify.hpp"
@@ -227,8 +228,44 @@ class Verifier {
     if (proof.since != none) {
       if (auto objection = judge_since(proof, core)) return objection;
     }
+    if (auto objection = admit_elements(proof)) return objection;
     if (auto objection = judge_context(proof, core)) return objection;
     return search(proof, core);
+  }
+
+  // The elements to which a set's proof is restricted include the initial ones, and those of core and context.
+  Objection admit_elements(const KeyProof& proof) {
+    elements_.reset();
+    if (!proof.elements) return std::nullopt;
+    if (model_.kind != Set::name) return "only the core of a set can be restricted to some elements";
+    elements_.emplace(proof.elements->begin(), proof.elements->end());
+    for (const Value& element :
+         model_.initial.is_null() ? std::span<const Value>() : models::elements_of(model_.initial)) {
+      if (!elements_->contains(element)) return fmt::format("the initial element {} is not listed", shown(element));
+    }
+    for (const auto* operations : {&proof.core, &proof.context}) {
+      for (const OperationIndex operation : *operations) {
+        if (is_about_other_element(duties_.of(operation).call))
+          return fmt::format("{} is about an element that is not listed", numbered(duties_, operation));
+      }
+    }
+    return std::nullopt;
+  }
+
+  [[nodiscard]] bool is_about_other_element(const Call& call) const {
+    return elements_ && call.f != "read" && !elements_->contains(call.input);
+  }
+
+  // A kept operation, with its result as far as the proof is about it.
+  [[nodiscard]] Call kept_call(OperationIndex operation) const {
+    Call call = duties_.of(operation).call;
+    if (!elements_ || call.f != "read" || !call.result_known) return call;
+    std::vector<Value> listed;
+    for (const Value& element : models::elements_of(call.output)) {
+      if (elements_->contains(element)) listed.push_back(element);
+    }
+    call.output = Value::list(std::move(listed));
+    return call;
   }
 
   // `since` leaves the same state behind whatever was before it, and is legal at the beginning; what else is kept comes
@@ -262,7 +299,7 @@ class Verifier {
     std::vector<Call> kept;
     EventIndex last_return = 0;
     for (const OperationIndex operation : core) {
-      kept.push_back(duties_.of(operation).call);
+      kept.push_back(kept_call(operation));
       last_return = std::max(last_return, duties_.of(operation).returned);
     }
     const EventIndex begin = proof.since == none ? 0 : history_.invoked(proof.since);
@@ -273,7 +310,7 @@ class Verifier {
       Duty duty = duties_.of(o);
       if (duty.obligation == Obligation::nothing || duty.returned < begin || duty.call.failed) return std::nullopt;
       Call call = without_result(std::move(duty.call));
-      if (model_.observer(call)) return std::nullopt;
+      if (model_.observer(call) || is_about_other_element(call)) return std::nullopt;
       return call;
     };
     const auto is_in_time = [&](OperationIndex o) {
@@ -311,7 +348,8 @@ class Verifier {
     Items items;
     for (const OperationIndex operation : core) {
       const Duty duty = duties_.of(operation);
-      items.push_back({.operation = operation, .invoked = duty.invoked, .completed = duty.returned, .call = duty.call});
+      items.push_back(
+          {.operation = operation, .invoked = duty.invoked, .completed = duty.returned, .call = kept_call(operation)});
     }
     for (const OperationIndex operation : proof.context) {
       const Duty duty = duties_.of(operation);
@@ -396,9 +434,10 @@ class Verifier {
   const JudgedModel& model_;
   const Duties duties_;
   std::vector<bool> seen_;
-  std::uint32_t key_id_ = none;  // of the proof at hand, once it is known
-  std::vector<bool> orders_;     // by key id: there was a proof of it
-  std::uint64_t replayed_ = 0;   // operations
+  std::uint32_t key_id_ = none;              // of the proof at hand, once it is known
+  std::vector<bool> orders_;                 // by key id: there was a proof of it
+  std::optional<std::set<Value>> elements_;  // to which the proof at hand is restricted
+  std::uint64_t replayed_ = 0;               // operations
   std::size_t replayed_keys_ = 0;
   bool stopped_ = false;
   std::size_t confirmed_cores_ = 0;

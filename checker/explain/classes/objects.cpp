@@ -110,20 +110,6 @@ std::optional<Naming> append_inversion(const Facts& facts) {
   return std::nullopt;
 }
 
-// A read before a read that returns only some of its elements. REQUIRES: nothing is ever removed.
-std::optional<Naming> set_inversion(const Facts& facts) {
-  const auto core = facts.core();
-  for (const Fact* newer : core) {
-    for (const Fact* older : core) {
-      if (newer->call.f != "read" || older->call.f != "read" || !before(*newer, *older)) continue;
-      const auto many = elements_or_none(newer->call.output), few = elements_or_none(older->call.output);
-      const bool part = std::all_of(few.begin(), few.end(), [&](const Value& value) { return contains(many, value); });
-      if (part && few.size() < many.size()) return inversion(facts, *newer, *older);
-    }
-  }
-  return std::nullopt;
-}
-
 }  // namespace
 
 std::optional<Naming> classify_append(const Facts& facts, const Value& initial) {
@@ -239,7 +225,7 @@ std::optional<Naming> fractured(const Facts& facts) {
   for (const std::size_t i : {0, 1}) std::ranges::set_difference(seen[i], seen[1 - i], std::back_inserter(only[i]));
   if (only[0].empty() || only[1].empty()) return std::nullopt;
   return name(facts, "fractured-read", *reads[1], reads[0],
-              fmt::format("{0} has {2} without {3}, and {1} has {3} without {2}, although nothing was removed.",
+              fmt::format("{0} has {2} without {3}, and {1} has {3} without {2}, although neither was removed.",
                           capital(facts.act(*reads[0])), facts.act(*reads[1]), shown(only[0][0]), shown(only[1][0])));
 }
 
@@ -265,7 +251,6 @@ std::optional<Naming> classify_set(const Facts& facts, const Value& initial) {
     if (auto naming = missed(facts, look, beginning)) return naming;
   }
   if (!effects(facts, "remove").empty()) return std::nullopt;
-  if (auto naming = set_inversion(facts)) return naming;
   if (auto naming = seen_then_missed(facts)) return naming;
   return fractured(facts);
 }

@@ -178,7 +178,9 @@ EventIndex first_death(const Items& items, const Budget& budget) {
   }
   std::sort(completions.begin(), completions.end());
   std::size_t low = 0, high = completions.size() - 1;  // the history up to completions[high] is invalid
-  while (low < high) {
+  // Each step costs as much as the verdict did, so for a long history a later completion has to do.
+  constexpr std::size_t most_items = 500'000;
+  for (std::size_t looked_at = items.size(); low < high && looked_at < most_items; looked_at += items.size()) {
     const std::size_t middle = low + (high - low) / 2;
     const Items cut = prefix(items, completions[middle]);
     const auto legal = SetMonitor(cut, budget).decide();
