@@ -27,7 +27,7 @@ faultline_room(cli ASIO WAITS SOURCES_FROM recorded reproduce campaign suite mae
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
 
 set_source_files_properties(main/heap.cpp PROPERTIES COMPILE_DEFINITIONS $<$<BOOL:${FAULTLINE_SANITIZE}>:FL_LINKS_SANITIZERS>)
-faultline_program(faultline "main/faultline.cpp;main/heap.cpp" DEPENDS cli PRIVATE ${FAULTLINE_HEAP}
+faultline_program(faultline "main/faultline.cpp;main/heap.cpp" UNINSTALLED DEPENDS cli PRIVATE ${FAULTLINE_HEAP}
                   FIRST ${FAULTLINE_FAST_ROOMS})
 faultline_program(faultline-run "main/run.cpp;main/heap.cpp" UNINSTALLED FIRST history checker workloads etcd_codec DEPENDS cli_run
                   PRIVATE ${FAULTLINE_HEAP})
@@ -35,6 +35,25 @@ faultline_program(faultline-local "main/run.cpp;main/built_in_only.cpp;main/heap
                   DEPENDS cli_run PRIVATE ${FAULTLINE_HEAP})
 set_target_properties(faultline-local faultline_cli_run PROPERTIES FAULTLINE_BUILT_IN_ONLY ON)
 faultline_program(faultline-check "main/check.cpp;main/heap.cpp" UNINSTALLED FIRST history checker base DEPENDS cli_check PRIVATE ${FAULTLINE_HEAP})
+
+function(faultline_install_as target name)
+  set_target_properties(${target} PROPERTIES EXCLUDE_FROM_ALL OFF)
+  install(PROGRAMS $<TARGET_FILE:${target}> TYPE BIN RENAME ${name})
+  install(CODE "if(CMAKE_INSTALL_DO_STRIP)
+    get_filename_component(program \"${CMAKE_INSTALL_BINDIR}/${name}\" ABSOLUTE BASE_DIR \"\${CMAKE_INSTALL_PREFIX}\")
+    execute_process(COMMAND \"${CMAKE_STRIP}\" \"\$ENV{DESTDIR}\${program}\")
+  endif()")
+endfunction()
+
+# Loading the shared libraries of SSH, TLS and Kerberos takes longer than a small check. So the installed `faultline` is the
+# program that checks, and it starts the whole one for every other subcommand.
+if(CMAKE_EXE_LINKER_FLAGS MATCHES "(^| )-static(-pie)?( |$)")
+  faultline_install_as(faultline faultline)
+else()
+  faultline_install_as(faultline-check faultline)
+  faultline_install_as(faultline faultline-full)
+endif()
+
 set(fast_rooms "")
 if("checks" IN_LIST FAULTLINE_FAST_FOR)
   list(APPEND fast_rooms ${FAULTLINE_FAST_ROOMS})

@@ -75,7 +75,7 @@ int call(const VerbSpec& verb, const std::vector<std::string>& words, const Comm
   const auto command = commands.find(verb.name);
   if (command == commands.end()) {
     return fail(Error::environment(fmt::format("this program is built without the subcommand '{}'", verb.name),
-                                   "use `faultline`"),
+                                   "use `faultline`; an installed one needs `faultline-full` beside it"),
                 console);
   }
   const bool only_computes = verb.name == "check" || verb.name == "verify" || verb.name == "sim";

@@ -8,9 +8,16 @@ trap 'rm -rf "$scratch"' EXIT
 cpack --config "$build/CPackConfig.cmake" -B "$scratch"
 package=$(echo "$scratch"/faultline_*_"$(dpkg --print-architecture)".deb)
 dpkg-deb -x "$package" "$scratch/prefix"
-for file in bin/{faultline,raftd,faultline-agent,faultline-nights} share/{man/man1/faultline.1,bash-completion/completions/faultline}; do
+for file in bin/{faultline,faultline-full,raftd,faultline-agent,faultline-nights} share/{man/man1/faultline.1,bash-completion/completions/faultline}; do
   test -s "$scratch/prefix/usr/$file"
 done
+# A check loads no library of the network, and every other subcommand works through the same name, or a link to it.
+installed=$scratch/prefix/usr/bin/faultline
+[[ $(ldd "$installed") != *libssh* && $(ldd "$installed") != *libcrypto* ]]
+ln -s "$installed" "$scratch/linked"
+"$scratch/linked" run --nemesis none --time-limit 2s --out "$scratch/runs" >"$scratch/log"
+grep -F "$scratch/linked " "$scratch/log"
+"$installed" check "$scratch/runs/latest"
 "$consumer/../../readme/links.py" "$scratch/prefix/usr/share/doc/faultline"
 # Nothing runs when it is installed, and no server comes with it.
 [ "$(dpkg-deb --ctrl-tarfile "$package" | tar -t | sort | xargs)" = "./control ./md5sums" ]

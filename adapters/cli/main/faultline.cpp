@@ -1,4 +1,6 @@
 // faultline, with every verb.
+#include <sys/prctl.h>
+
 #include "adapters/app/runner/deployment/commands/action_guard.hpp"
 #include "adapters/live/deterministic/guest.hpp"
 #include "commands.hpp"
@@ -10,6 +12,7 @@ int main(int argc, char** argv) {
   using namespace faultline::cli;
   if (faultline::deterministic::is_guest_init(argc, argv)) return faultline::deterministic::guest_main();
   if (const auto code = faultline::runner::run_as_action_guard(argc, argv)) return *code;
+  ::prctl(PR_SET_NAME, "faultline");  // for `killall faultline`, although the installed file is faultline-full
   offer_simulated(simulated_targets());
   const auto shrink = [](const Settings& settings, Console& console) {
     return shrink_command(settings, console, [&] { return shrink_live(settings, console); });
