@@ -20,6 +20,7 @@
 #include "explain/time_limit.hpp"
 #include "hinges.hpp"
 #include "models/custom.hpp"
+#include "models/delete_answers.hpp"
 #include "models/kv_register.hpp"
 #include "models/plain.hpp"
 #include "mvcc/verdict.hpp"
@@ -598,9 +599,11 @@ Result<Verdict> check(const History& history, std::string_view name, const Check
 
 Result<Verdict> check(const History& history, const AnyModel& given, const CheckOptions& options) {
   if (lacks_clock(options)) return check(history, given, with_clock(options));
+  if (const auto plain = with_plain_answers(history, options.returns)) return check(*plain, given, options);
   const AnyModel model = fitted(given, history, options);
   const PlainModel* cumulative = as_cumulative(model);
-  if (cumulative != nullptr && options.returns != Returns::ignored) return returns_do_not_apply(*cumulative);
+  if (cumulative != nullptr && cumulative->name != counter_with_total_model && options.returns != Returns::ignored)
+    return returns_do_not_apply(*cumulative);
   if (cumulative == nullptr || cumulative->name != versioned_kv_model) return check_fitted(history, model, options);
   const auto versioned = with_versions_in_values(history, options.nil_read);
   if (!versioned) return versioned.error();

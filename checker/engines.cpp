@@ -10,7 +10,9 @@
 
 #include "cumulative/search.hpp"
 #include "models/concrete.hpp"
+#include "models/delete_answers.hpp"
 #include "models/kv_register.hpp"
+#include "models/plain.hpp"
 #include "monitors/monitor.hpp"
 #include "monitors/sets/members.hpp"
 #include "monitors/tallies.hpp"
@@ -153,7 +155,7 @@ SearchResult decide(const M& model, std::string_view name, const Items& items, c
   if (name == "auto" || name == "monitor") {
     if constexpr (!std::is_same_v<M, PlainModel>) {
       if (auto found = monitor(model, items, budget)) return *found;
-    } else if (model.name == Set::name) {
+    } else if (model.name == Set::name && only(items, {"add", "remove", "read", "contains"})) {
       if (auto found = monitor_members(items, first_members(model), budget)) return *found;
     }
     if (name == "monitor") return {.engine = "monitor", .reason = "the monitor cannot decide this history"};
@@ -168,6 +170,19 @@ SearchResult decide(const M& model, std::string_view name, const Items& items, c
   return search_generic(items, model, budget, *generic_of(name));
 }
 
+// Whether the order has every completed item, and the model accepts it.
+bool is_complete_and_legal(const AnyModel& model, const Items& items, const std::vector<std::uint32_t>& order) {
+  auto left = std::ranges::count_if(items, [](const Item& item) { return item.completed != none; });
+  return with_concrete(model, [&](const auto& concrete) {
+    std::optional state = concrete.init();
+    for (auto i = order.begin(); state && i != order.end(); ++i) {
+      state = concrete.step(*state, items[*i].call);
+      if (items[*i].completed != none) --left;
+    }
+    return state && left == 0;
+  });
+}
+
 }  // namespace
 
 std::span<const std::string_view> engine_names() { return all_engines; }
@@ -176,12 +191,23 @@ Result<Engine> make_engine(const AnyModel& model, std::string_view name) {
   if (std::find(all_engines.begin(), all_engines.end(), name) == all_engines.end()) return unknown_engine(name);
   // Under their own names, the generic engines remain as a second opinion on a kv store.
   const std::optional<Value> initial = name == "auto" || name == "zones" ? kv_initial(model) : std::nullopt;
-  return Engine([model, initial, name = std::string(name)](const Items& items, const Budget& budget) {
+  const Engine chosen([model, initial, name = std::string(name)](const Items& items, const Budget& budget) {
     if (initial && kv_is_register(items))
       return search_register(compile(items, *initial, budget, EmptyText::nil), budget, *register_engine(name));
     if (const PlainModel* cumulative = as_cumulative(model); cumulative != nullptr && name == "auto")
       return search_cumulative(items, *cumulative, budget);
     return with_concrete(model, [&](const auto& concrete) { return decide(concrete, name, items, budget); });
+  });
+  if (!kv_initial(model) && !std::holds_alternative<Register>(model) && !std::holds_alternative<CasRegister>(model))
+    return chosen;
+  // The register engines take a delete that answered true for a plain write; see delete_answers.hpp.
+  return Engine([model = kv_initial(model) ? AnyModel(make_store(*kv_initial(model))) : model, chosen](
+                    const Items& items, const Budget& budget) {
+    SearchResult found = chosen(items, budget);
+    const bool is_in_doubt =
+        found.kind == VerdictKind::valid && std::ranges::any_of(items, has_deleted_value, &Item::call);
+    if (!is_in_doubt || is_complete_and_legal(model, items, found.order)) return found;
+    return with_concrete(model, [&](const auto& concrete) { return decide(concrete, "generic", items, budget); });
   });
 }
 

@@ -11,6 +11,7 @@
 #include <numeric>
 #include <set>
 
+#include "cumulative/cumulative.hpp"
 #include "history/recording/inferences.hpp"
 #include "input_error.hpp"
 #include "models/concrete.hpp"
@@ -65,8 +66,6 @@ bool adds_a_write(const Value& asked, const Value& answered) {
 }
 
 std::string_view what_to_record(const FunctionSpec& spec) {
-  if (spec.f == "cas" || spec.f == "cad")
-    return "if it was refused, record it as fail, with error precondition-failed if the value differed";
   if (spec.f == "acquire") return "record it as fail, or as try_acquire, whose false is checked";
   if (spec.answer == Answer::room)
     return "record it as fail, or pass --capacity N if that answer means that the queue was full";
@@ -105,6 +104,7 @@ Result<Preparation> Preparation::make(const History& history, const ModelRules& 
     return made;
   }
   if (rules.catalogued && rules.model == Set::name) made.set_answers_ = SetAnswers(history);
+  made.fetches_ = rules.model == counter_with_total_model && options.returns == Returns::previous;
   made.sort_by_key(budget);
   if (auto judged = made.judge_all(budget); !judged) return judged.error();
   if (!made.unfinished_.empty()) made.ends_.clear();
@@ -276,13 +276,20 @@ bool Preparation::judges_answer(const FunctionSpec& spec) const {
   return options_->returns == Returns::previous && spec.answer == Answer::replaced && spec.input != Shape::pair;
 }
 
+bool Preparation::tells_presence(const FunctionSpec& spec, const Value& answer) const {
+  return spec.sense == Sense::deletes && answer.is_boolean() && options_->returns != Returns::previous;
+}
+
 // What an ok completion says of a function that returns nothing: a repetition, the argument that the invocation had not, or
 // an answer, which is judged, refused or counted.
 Result<void> Preparation::hear(OperationIndex o, const FunctionSpec& spec) {
   const Value& answer = history_->value(history_->completed(o));
   if (answer.is_null()) return {};
   const Value& asked = history_->value(history_->invoked(o));
-  if (answer == asked || judges_answer(spec)) return {};
+  has_answered_deletes_ |= tells_presence(spec, answer);
+  if (answer == asked || judges_answer(spec) || tells_presence(spec, answer)) return {};
+  // Where false is a refusal, true says no more than ok does.
+  if (answer == Value(true) && (spec.answer == Answer::room || spec.f == "cas" || spec.f == "cad")) return {};
   if (!set_answers_.of(o).is_null()) return {};
   if (asked.is_null() && (spec.argument == Argument::invoked || spec.argument == Argument::restated)) return {};
   if (options_->returns == Returns::previous && spec.f == "cas" && !says_done(answer)) return hear_replaced(o);
@@ -335,6 +342,8 @@ Call Preparation::call_of(OperationIndex o, const Meaning& meaning, const Functi
             .output = meaning.output == nullptr ? Value() : *meaning.output,
             .result_known = !meaning.open,
             .failed = meaning.failed};
+  if (!spec.alias_of.empty()) call.f = spec.alias_of;
+  if (fetches_ && !spec.reads) call.f = call.f == "dec" || call.f == "fetch_sub" ? "fetch_sub" : "fetch_add";
   if (set_answers_.exist() && !spec.returns) call.output = set_answers_.of(o);
   const bool usual =
       spec.sense == Sense::plain && spec.answer != Answer::room && !judges_answer(spec) && !mortal_ && !by_keys(spec);
@@ -358,6 +367,8 @@ Call Preparation::spelled_out(Call call, OperationIndex o, const FunctionSpec& s
     case Sense::deletes:
       call.f = write;
       call.input = nothing;
+      if (tells_presence(spec, answer)) call.output = answer;
+      if (call.output == Value(false)) replacing(nothing, nothing);
       break;
     case Sense::compares_deletes: replacing(call.input, nothing); break;
     case Sense::swaps:

@@ -65,7 +65,8 @@ class Preparation {
   // Whether its first result names the version of the object it saw.
   [[nodiscard]] bool names_versions(std::size_t key) const;
 
-  [[nodiscard]] bool has_set_answers() const { return set_answers_.exist(); }
+  // Whether some add, remove or delete answers if it changed anything.
+  [[nodiscard]] bool has_answered_changes() const { return set_answers_.exist() || has_answered_deletes_; }
   [[nodiscard]] std::size_t failed() const { return failed_; }  // dropped, certainly no effect
   [[nodiscard]] std::size_t open() const { return open_; }      // info or never completed
   [[nodiscard]] const std::vector<std::string>& ignored() const { return ignored_; }
@@ -100,6 +101,7 @@ class Preparation {
   Result<void> hear(OperationIndex o, const FunctionSpec& spec);
   [[nodiscard]] Result<void> hear_replaced(OperationIndex o) const;
   [[nodiscard]] bool judges_answer(const FunctionSpec& spec) const;
+  [[nodiscard]] bool tells_presence(const FunctionSpec& spec, const Value& answer) const;
   void tell_answers();
   Result<void> look_for_lifetimes();
 
@@ -121,7 +123,9 @@ class Preparation {
   std::size_t dropped_nil_ = 0;
   std::vector<Answers> answers_;  // by FunctionId
   SetAnswers set_answers_;
-  bool mortal_ = false;  // some keys were put with a time to live
+  bool has_answered_deletes_ = false;
+  bool fetches_ = false;  // a counter's changes return the total before them
+  bool mortal_ = false;   // some keys were put with a time to live
   std::vector<std::string> ignored_, unchecked_;
   std::string unfinished_;
 };

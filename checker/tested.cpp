@@ -31,7 +31,7 @@ constexpr std::array<std::string_view, 3> conditional{"cas", "acquire", "release
 constexpr std::array<std::string_view, 9> changing{"write", "put",     "append", "add",  "inc",
                                                    "dec",   "enqueue", "push",   "grant"};
 
-Role role_of(std::string_view f, const ModelRules& rules, const CheckOptions& options, bool has_set_answers) {
+Role role_of(std::string_view f, const ModelRules& rules, const CheckOptions& options, bool has_answers) {
   // These models say themselves what their operations are for, whatever the names suggest.
   if (const FunctionSpec* declared = is_cumulative(rules.model) ? find_function(rules.functions, f) : nullptr) {
     if (declared->reads) return Role::asks;
@@ -40,7 +40,7 @@ Role role_of(std::string_view f, const ModelRules& rules, const CheckOptions& op
   if (among(asking, f)) return Role::asks;
   if (f == "release" && rules.model == "fencing") return Role::changes;  // anybody may, at any time
   if (among(conditional, f)) return Role::both;
-  if (options.returns == Returns::previous || has_set_answers) return Role::perhaps_both;
+  if (options.returns == Returns::previous || has_answers) return Role::perhaps_both;
   if (among(changing, f)) return Role::changes;
   const FunctionSpec* spec = find_function(rules.functions, f);
   if (spec == nullptr) return Role::perhaps_both;
@@ -242,7 +242,8 @@ std::string causes_of_failure(const History& history) {
 std::string why_untested(const History& history, const Preparation& keys, const ModelRules& rules,
                          const CheckOptions& options, const AtFirst& at_first) {
   std::vector<Role> roles;
-  for (const std::string& f : history.functions()) roles.push_back(role_of(f, rules, options, keys.has_set_answers()));
+  for (const std::string& f : history.functions())
+    roles.push_back(role_of(f, rules, options, keys.has_answered_changes()));
   Trial trial(history, keys, roles, at_first, rules.model == program_model || !rules.catalogued);
   if (trial.shows_something()) return {};
   return "Nothing was tested: " + what_is_missing(history, roles, trial) + ".";

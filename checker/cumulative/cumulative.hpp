@@ -3,7 +3,8 @@
 //
 //   versioned-kv        put [version value] → "OK", "ErrVersion", "ErrNoKey" or "precondition-failed" (either error) ·
 //                       get → [version value], with a nil version if none was recorded. A missing key has version 0.
-//   counter-with-total  add n · inc [n] · dec [n] → the total after it · read → the total; 64 bits, wrapping around
+//   counter-with-total  add n · inc [n] · dec [n] → the total after it · fetch_add [n] · fetch_sub [n] → the total before
+//                       it · read → the total; 64 bits, wrapping around
 //   program             whatever a model program says, see program/program.hpp
 //
 // A counterexample of such a model has to hold all changes before the violation. Relaxing them would not shorten it, and

@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 
+#include "models/delete_answers.hpp"
 #include "models/set_answers.hpp"
 #include "models/words.hpp"
 
@@ -62,7 +63,7 @@ KvKind kv_kind(const Items& kept, const Items& loose) {
     for (const Item& item : *items) {
       const Value& value = item.call.f == "get" ? item.call.output : item.call.input;
       appends = appends || item.call.f == "append";
-      texts = texts && item.call.f != "cas" && (value.is_null() || value.is_string());
+      texts = texts && item.call.f != "cas" && !has_deleted_value(item.call) && (value.is_null() || value.is_string());
     }
   }
   return texts ? KvKind::texts : appends ? KvKind::neither : KvKind::plain_register;
@@ -162,6 +163,10 @@ class Demand {
     if (removes(call)) ++removed_[call.output];
     if (call.f == "cas" && call.failed) ++failed_cas_;
     if (call.f == "cas") looked_at_.insert(plain(cas_from(call)));
+    if (has_deleted_value(call)) {  // like a failed cas from nothing
+      ++failed_cas_;
+      looked_at_.insert(plain({}));
+    }
     if (call.f == "contains" || is_answered_change(call)) looked_at_.insert(call.input);
     if (call.f == "get" && register_) looked_at_.insert(plain(call.output));
     if (call.f == "add") added_.insert(call.input);
@@ -232,7 +237,8 @@ bool is_queue_or_stack(const ModelView& model) {
 }
 
 bool is_blind(const ModelView& model, const Call& call) {
-  return (is_register(model) && call.f == "write") || (model.name == "kv" && call.f == "put");
+  const bool writes = (is_register(model) && call.f == "write") || (model.name == "kv" && call.f == "put");
+  return writes && !has_deleted_value(call);
 }
 
 bool may_hold_nil(const ModelView& model, const Items& items) {

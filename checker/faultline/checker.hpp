@@ -24,6 +24,7 @@ enum class FailedCas : std::uint8_t { drop, observe };  // observe: a failed cas
 enum class NilRead : std::uint8_t { value, unknown };   // unknown: a nil read matches anything
 
 // What the ok completion of a write, put or cas holds: an answer that says nothing, or the value that was replaced.
+// With `previous`, the changes of counter-with-total return the total before them.
 enum class Returns : std::uint8_t { ignored, previous };
 
 struct CheckProgress {

@@ -29,6 +29,9 @@
 //   multi-register   txn [[:w k v] [:r k nil] …] → the same with what was read · read → {k v …} · write {k v …}: many keys
 //                    at one moment
 //
+// Queues and stacks also know peek → what a removal would return, and size → the number of elements, which a set knows
+// too. Queues take push and pop for enqueue and dequeue. A delete may answer whether the key was there.
+//
 // The result of an operation that only changes something (write, put, append, add, inc, dec, enqueue, push, acquire,
 // release) is not looked at. An open operation has whatever result the object would have given: step never refuses an open read,
 // dequeue or get; an open cas whose `from` is not the value changes nothing.
@@ -91,7 +94,7 @@ enum class Argument : std::uint8_t {
 // What an ok completion's value can say of a function that returns nothing. Whatever is not judged is counted and named.
 enum class Answer : std::uint8_t {
   done,      // that it was done; false denies it: bad input
-  presence,  // whether there was anything to do; not judged
+  presence,  // whether there was anything to do; judged if it is true or false
   replaced,  // as `done`, or, under Returns::previous, the value that was replaced
   room,      // as `done`, or, of a queue with a capacity, that it was full: false or "full"
 };
@@ -120,6 +123,7 @@ struct FunctionSpec {
   bool reads = false;
   Answer answer = Answer::done;
   Sense sense = Sense::plain;
+  std::string_view alias_of = {};  // the function that a model's step sees instead; empty: `f`
 };
 
 // The model's function of that name, or nullptr.

@@ -72,6 +72,9 @@ struct BoundedBag {
       const bool full = bag.size() >= capacity;
       if (!call.failed && !full) next.push_back(bag.with(call.input));
       if (full && (call.failed || !call.result_known)) next.push_back(bag);
+    } else if (models::inspects(call)) {
+      const bool is_next = bag.count(call.output) > 0 || (call.output.is_null() && bag.size() == 0);
+      if (!call.result_known || (call.f == "size" ? call.output == Value(bag.size()) : is_next)) next.push_back(bag);
     } else if (!call.result_known) {
       for (const Value& value : bag.sorted()) next.push_back(bag.without(value));
       if (bag.size() == 0) next.push_back(bag);
@@ -90,7 +93,7 @@ struct BoundedBag {
   [[nodiscard]] std::size_t weight(const State& state) const {
     return state.size() * (sizeof(Bag) + (state.empty() ? 0 : state.front().weight()));
   }
-  [[nodiscard]] bool observer(const Call& call) const { return call.failed; }
+  [[nodiscard]] bool observer(const Call& call) const { return call.failed || models::inspects(call); }
   [[nodiscard]] std::string describe(const State& state) const {
     const std::string first = shown(state.front().sorted(), '{', '}');
     return state.size() == 1 ? first : fmt::format("{} or one of {} others", first, state.size() - 1);
@@ -98,6 +101,7 @@ struct BoundedBag {
   [[nodiscard]] std::string explain(const State& state, const Call& call) const {
     if (step(state, call)) return {};
     if (inserts(call)) return refusal(call.failed, capacity, describe(state));
+    if (call.f == "size") return models::wrong_size(call, describe(state));
     if (call.output.is_null()) return fmt::format("found nothing, but the queue is {}", describe(state));
     return fmt::format("returned {}, but the queue is {}", shown(call.output), describe(state));
   }

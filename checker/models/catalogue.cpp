@@ -293,6 +293,8 @@ Error unknown_function(std::string_view model, std::string_view f, std::string_v
   for (const std::string_view other : listed_models) {
     if (find_function(functions_of(other), f) != nullptr) elsewhere.push_back(other);
   }
+  if (elsewhere.empty() && find_function(functions_of(counter_with_total_model), f) != nullptr)
+    elsewhere.push_back(counter_with_total_model);
   std::string remedy =
       elsewhere.empty()
           ? fmt::format("no model supports {}; models: {}", escape_controls(f), joined(listed_models))

@@ -20,6 +20,7 @@ constexpr std::array set_functions{
     changing("remove", Argument::invoked, Shape::anything, Answer::presence),
     reading("read", Shape::elements),
     FunctionSpec{.f = "contains", .argument = Argument::invoked, .returns = true, .output = Shape::boolean},
+    models::sizing,
 };
 constexpr std::array counter_functions{
     changing("add", Argument::invoked, Shape::integer),
@@ -75,6 +76,7 @@ std::optional<Bag> Set::step(const State& state, const Call& call) const {
   if (call.f == "add") return state.count(call.input) > 0 ? state : state.with(call.input);
   if (call.f == "remove") return state.count(call.input) > 0 ? state.without(call.input) : state;
   if (!call.result_known) return state;
+  if (call.f == "size") return call.output == Value(state.size()) ? std::optional(state) : std::nullopt;
   const bool agrees = call.f == "read" ? holds_exactly(state, elements_of(call.output))
                                        : (state.count(call.input) > 0) == call.output.as_boolean();
   return agrees ? std::optional(state) : std::nullopt;
@@ -85,7 +87,7 @@ bool Set::observer(const Call& call) const {
 }
 std::size_t Set::weight(const State& state) const { return state.weight(); }
 bool Set::commute(const Call& a, const Call& b) const {
-  const auto about_one = [](const Call& call) { return call.f != "read"; };
+  const auto about_one = [](const Call& call) { return call.f != "read" && call.f != "size"; };
   const bool are_alike = a.f == b.f && !is_answered_change(a) && !is_answered_change(b);
   return are_alike || (observer(a) && observer(b)) || (about_one(a) && about_one(b) && a.input != b.input);
 }
@@ -93,6 +95,7 @@ std::string Set::describe(const State& state) const { return shown(state.sorted(
 
 std::string Set::explain(const State& state, const Call& call) const {
   if (step(state, call)) return {};
+  if (call.f == "size") return models::wrong_size(call, describe(state));
   if (call.f == "contains" || is_answered_change(call)) {
     return fmt::format("answered {} for {}, but the set is {}", shown(call.output), shown(call.input), describe(state));
   }

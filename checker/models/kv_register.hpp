@@ -16,7 +16,7 @@ bool kv_is_register(const Items& items);
 bool kv_is_register(const History& history);
 
 // As kind_of(). The rules about `kv` also hold for a store of any values, if its keys are registers in this history,
-// and those about `set` for one whose elements are removed, or whose changes answer.
+// and those about `set` for one whose elements are removed, or whose changes answer, unless its size is asked.
 std::string_view kind_in(const AnyModel& model, const History& history);
 
 }  // namespace faultline

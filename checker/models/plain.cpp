@@ -86,11 +86,14 @@ AnyModel fit(const M& model, const History& history, const CheckOptions& options
     if (more) return make_store(Value::string(model.initial));
   }
   if constexpr (std::is_same_v<M, Set>) {
-    if (does(history, {"remove"}) || has_set_answers(history)) return plain(M::name, model);
+    if (does(history, {"remove", "size"}) || has_set_answers(history)) return plain(M::name, model);
   }
   if constexpr (is_container<M>) {
     if (options.capacity) return make_bounded(model, *options.capacity);
+    const bool is_inspected = does(history, {"peek", "size"});
+    if (is_inspected && std::is_same_v<M, UnorderedQueue>) return make_bounded(model, UINT64_MAX);
     if (has_nil(first_elements(model)) || inserts_nil(history)) return holding_nil(model);
+    if (is_inspected) return plain(M::name, model);
   }
   return model;
 }

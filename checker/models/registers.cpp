@@ -3,6 +3,7 @@
 #include <faultline/models.hpp>
 #include <faultline/rng.hpp>
 
+#include "delete_answers.hpp"
 #include "words.hpp"
 
 namespace faultline {
@@ -54,7 +55,7 @@ std::span<const FunctionSpec> CasRegister::functions() { return cas_register_fun
 std::span<const FunctionSpec> Kv::functions() { return kv_functions; }
 
 std::optional<Value> Register::step(const State& state, const Call& call) const {
-  if (call.f == "write") return call.input;
+  if (call.f == "write") return has_deleted_value(call) && state.is_null() ? std::nullopt : std::optional(call.input);
   if (call.f == "cas") return CasRegister{}.step(state, call);  // a swap
   if (call.result_known && call.output != state) return std::nullopt;
   return state;
@@ -66,6 +67,7 @@ std::string Register::describe(const State& state) const { return shown(state); 
 
 std::string Register::explain(const State& state, const Call& call) const {
   if (step(state, call)) return {};
+  if (has_deleted_value(call)) return std::string(deleted_nothing);
   const Value& seen = call.f == "cas" ? cas_from(call) : call.output;
   return fmt::format("returned {}, but the register holds {}", shown(seen), shown(state));
 }

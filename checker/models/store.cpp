@@ -9,6 +9,7 @@
 
 #include <algorithm>
 
+#include "delete_answers.hpp"
 #include "kv_register.hpp"
 #include "plain.hpp"
 #include "words.hpp"
@@ -58,6 +59,7 @@ struct Store {
   }
 
   [[nodiscard]] std::optional<State> step(const State& state, const Call& call) const {
+    if (has_deleted_value(call) && state.value.is_null()) return std::nullopt;
     if (call.f == "put") return written(call.input);
     if (call.f == "append") return appended(state, call);
     if (call.f == "cas") return compared(state, call);
@@ -108,6 +110,7 @@ struct Store {
   }
   [[nodiscard]] std::string explain(const State& state, const Call& call) const {
     if (step(state, call)) return {};
+    if (has_deleted_value(call)) return std::string(deleted_nothing);
     if (call.f == "append")
       return fmt::format("succeeded, but the key holds {}, which is not a string", describe(state));
     const Timed seen(call.f == "cas" ? call.input.as_list()[0] : call.output, "by");
@@ -152,7 +155,8 @@ bool kv_is_register(const History& history) {
 std::string_view kind_in(const AnyModel& model, const History& history) {
   const std::string_view kind = kind_of(model);
   if (!kind.empty()) return kind;
-  if (std::get<PlainModel>(model).name == Set::name) return Set::name;
+  if (std::get<PlainModel>(model).name == Set::name)
+    return std::ranges::count(history.functions(), "size") > 0 ? kind : Set::name;
   return kv_initial(model) && kv_is_register(history) ? Kv::name : kind;
 }
 

@@ -43,4 +43,13 @@ constexpr FunctionSpec changing(std::string_view f, Argument argument, Shape inp
   return {.f = f, .argument = argument, .input = input, .answer = answer, .sense = sense};
 }
 
+inline constexpr FunctionSpec sizing{.f = "size", .returns = true, .output = Shape::integer};
+
+// Whether the call only looks at a collection.
+inline bool inspects(const Call& call) { return call.f == "peek" || call.f == "size"; }
+
+inline std::string wrong_size(const Call& call, const std::string& state) {
+  return fmt::format("returned {}, but the elements are {}", models::shown(call.output), state);
+}
+
 }  // namespace faultline::models

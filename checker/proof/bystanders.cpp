@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "models/delete_answers.hpp"
 #include "models/set_answers.hpp"
 
 namespace faultline {
@@ -54,7 +55,7 @@ void Bystanders::learn_kind(std::span<const Call> core, std::span<const Call> re
   if (model_ != "kv") return;
   const bool more_than_text = anywhere([](const Call& call) {
     const Value& value = call.f == "get" ? call.output : call.input;
-    return call.f == "cas" || !(value.is_null() || value.is_string());
+    return call.f == "cas" || has_deleted_value(call) || !(value.is_null() || value.is_string());
   });
   const bool grows = anywhere([](const Call& call) { return call.f == "append"; });
   if (more_than_text) kind_ = grows ? Kind::unknown : Kind::register_like;
@@ -86,6 +87,10 @@ void Bystanders::note_core(const Call& call) {
   if (call.f == "cas") {
     failed_cas_ += call.failed ? 1 : 0;
     wanted_.insert(same(call.input.as_list()[0]));
+  }
+  if (has_deleted_value(call)) {  // like a failed cas from nothing
+    ++failed_cas_;
+    wanted_.insert(same({}));
   }
   if (call.f == "add" && model_ == "set") present_.insert(call.input);
   if (call.f == "contains" && call.result_known && call.output == Value(true)) wanted_.insert(call.input);

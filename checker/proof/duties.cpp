@@ -133,7 +133,7 @@ bool Duties::was_denied(OperationIndex operation) const {
 
 Call Duties::recorded(OperationIndex operation) const {
   const FunctionSpec& known = *spec(operation);
-  return {.f = known.f,
+  return {.f = known.alias_of.empty() ? known.f : known.alias_of,
           .input = argument(operation),
           .output = known.returns ? answer(operation) : Value(),
           .result_known = history_.outcome(operation) == Outcome::ok || history_.outcome(operation) == Outcome::fail,
@@ -158,6 +158,14 @@ Call Duties::meant(OperationIndex operation) const {
   };
   if (known.sense == Sense::deletes) {
     call = {.f = store, .input = gone, .output = {}, .result_known = call.result_known, .failed = call.failed};
+    const Value& was_there = answer(operation);
+    if (was_there.is_boolean() && certificate_.returns != Returns::previous) {
+      call.output = was_there;
+      if (!was_there.as_boolean()) call = exchange(gone, gone);
+    }
+  } else if (certificate_.model == "counter-with-total" && certificate_.returns == Returns::previous) {
+    if (call.f == "add" || call.f == "inc") call.f = "fetch_add";
+    if (call.f == "dec") call.f = "fetch_sub";
   } else if (known.sense == Sense::compares_deletes) {
     call = exchange(call.input, gone);
   } else if (known.sense == Sense::swaps || tells_replaced(operation)) {

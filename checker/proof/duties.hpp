@@ -7,7 +7,8 @@
 //   info, unfinished   may: took effect once, at any time after its invocation, with any result, or never
 // The argument is what the invocation says; an ok completion's value only where the invocation has none and nil would mean
 // nothing. Otherwise that value is an answer: no duty, unless the certificate says that answers hold the value before
-// (`returns`), or how much a queue holds (`capacity`). A nil read constrains nothing (`may`) if the certificate says that
+// (`returns`), or how much a queue holds (`capacity`), or it says whether a delete or a change of a set found
+// something to do. A nil read constrains nothing (`may`) if the certificate says that
 // nil stands for any result. Otherwise the nil of a set is the empty set.
 #pragma once
 

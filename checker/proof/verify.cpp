@@ -22,6 +22,7 @@
 #include "given_model.hpp"
 #include "judged_model.hpp"
 #include "models/custom.hpp"
+#include "models/delete_answers.hpp"
 #include "models/set_answers.hpp"
 #include "models/words.hpp"
 #include "mvcc/old_certificates.hpp"
@@ -274,7 +275,9 @@ class Verifier {
     if (model_.kind.empty()) return "a core of this object cannot begin later than the history";
     // Their writes settle nothing.
     const bool guarded = certificate_.model == "fenced-mutex" || certificate_.model == "fencing";
-    const auto blind = [&](const Duty& duty) { return !guarded && (duty.call.f == "write" || duty.call.f == "put"); };
+    const auto blind = [&](const Duty& duty) {
+      return !guarded && (duty.call.f == "write" || duty.call.f == "put") && !has_deleted_value(duty.call);
+    };
     if (!std::binary_search(core.begin(), core.end(), proof.since)) {
       return fmt::format("operation {}, at which the core begins, is not in the core", proof.since);
     }
@@ -466,6 +469,8 @@ Objection mistaken_identity(const History& history, const Certificate& certifica
 // Verifies the claim's own proofs, or else these orders. `given` is the model if its name cannot make it, or null.
 Result<Verification> verify_orders(const History& history, const Certificate& claim, const VerifyOptions& options,
                                    const GivenModel* given, const std::vector<KeyVerdict>* orders = nullptr) {
+  if (const auto plain = given == nullptr ? with_plain_answers(history, claim.returns) : std::nullopt)
+    return verify_orders(*plain, claim, options, given, orders);
   const auto model = given != nullptr ? judged_model(*given, history) : judged_model(claim, history);
   if (!model) return model.error();
   const auto run_on = [&](const History& events) {
@@ -482,23 +487,27 @@ bool has_outcome(const Result<Verification>& result, Verification::Outcome outco
   return result && result.value().outcome == outcome;
 }
 
-// The order of a stored certificate may ignore what add and remove answered, as earlier versions did. Such a certificate
-// is confirmed if a new order that respects the answers is found, and verified.
-Result<Verification> verify_answering_set(const History& history, const Certificate& claim,
-                                          const VerifyOptions& options) {
+// The order of a stored certificate may ignore what add, remove and delete answered, as earlier versions did. Such a
+// certificate is confirmed if a new order that respects the answers is found, and verified. A core holds anyway.
+Result<Verification> verify_with_answers(const History& history, const Certificate& claim,
+                                         const VerifyOptions& options) {
   auto result = verify_orders(history, claim, options, nullptr);
-  if (claim.kind != VerdictKind::valid || !has_outcome(result, Verification::Outcome::rejected)) return result;
+  if (!has_outcome(result, Verification::Outcome::rejected)) return result;
   History unanswered;
   for (EventIndex i = 0; i < history.size(); ++i) {
     Event event = history.event(i);
-    const bool is_change =
-        event.type == EventType::ok && event.process >= 0 && (event.f == "add" || event.f == "remove");
-    if (is_change && !set_answer(history, history.operation_of(i)).is_null()) event.value = {};
+    const bool is_answer = event.type == EventType::ok && event.process >= 0;
+    const bool changes_set = is_answer && claim.model == Set::name && (event.f == "add" || event.f == "remove");
+    if (changes_set && !set_answer(history, history.operation_of(i)).is_null()) event.value = {};
+    if (is_answer && event.f == "delete") event.value = {};
     FL_ASSERT(unanswered.append(std::move(event)).ok());
   }
-  if (!has_outcome(verify_orders(unanswered, claim, options, nullptr), Verification::Outcome::confirmed)) return result;
+  auto without_answers = verify_orders(unanswered, claim, options, nullptr);
+  if (!has_outcome(without_answers, Verification::Outcome::confirmed)) return result;
+  if (claim.kind == VerdictKind::invalid) return without_answers;
   const auto renewed = check(history, claim.model,
                              {.initial = claim.initial,
+                              .failed_cas = claim.failed_cas,
                               .nil_read = claim.nil_read,
                               .cancelled = options.stop,
                               .certify = true,
@@ -530,8 +539,9 @@ Result<Verification> verify_certificate(const History& history, const Certificat
   if (certificate.isolation && certificate.model == transactions_model)
     return txn::verifier::verify(history, *certificate.isolation, certificate.kind, certificate.initial, /*all=*/true,
                                  options);
-  if (certificate.model == Set::name && has_set_answers(history))
-    return verify_answering_set(history, certificate, options);
+  const bool has_deletes = given == nullptr && std::ranges::count(history.functions(), "delete") > 0;
+  if (has_deletes || (certificate.model == Set::name && has_set_answers(history)))
+    return verify_with_answers(history, certificate, options);
   return verify_orders(history, certificate, options, given);
 }
 

@@ -217,7 +217,7 @@ std::variant<Content, Complaint> Mapper::content(LineKind kind) {
     auto& extras = kind == LineKind::record ? content.result_extras : content.extras;
     if (auto assumed = assumptions(std::get<Stated>(stated), content); !assumed.empty())
       extras.emplace_back(assumed_outcome, Value::map(std::move(assumed)));
-    apply_absence(is_flagged(Role::absent), content);
+    apply_absence(is_flagged(Role::absent), kind, content);
   }
   keep_unused(content, kind);
   return content;

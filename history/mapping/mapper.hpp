@@ -96,7 +96,7 @@ class Mapper {
   std::vector<Value::Entry> assumptions(const Stated& stated, const Content& content);
   bool is_settled(const Entry& flag, const Value& word);
   void note_success(const std::string& path, const Value& word);
-  void apply_absence(bool is_flagged_absent, Content& content);
+  void apply_absence(bool is_flagged_absent, LineKind kind, Content& content);
 
   Mapping mapping_;
   Account& account_;

@@ -9,6 +9,17 @@
 #include "words.hpp"
 
 namespace faultline::mapped {
+namespace {
+
+// The argument stays.
+void answer_with(Value result, Content& content) {
+  content.outcome = EventType::ok;
+  content.error = {};
+  content.result = std::move(result);
+  content.has_result = true;
+}
+
+}  // namespace
 
 std::optional<Role> Mapper::meaning_of(const Value* word) {
   if (word == nullptr || word->is_null()) return std::nullopt;
@@ -155,6 +166,7 @@ void Mapper::apply_outcome(const Stated& stated, Content& content) {
       if (stated.word != nullptr && outcome_of_put(*stated.word) == Role::fail) content.error = *stated.word;
       break;
     case Role::mismatch:
+      if (may_answer_false(f_)) return answer_with(false, content);
       content.outcome = EventType::fail;
       content.error = "precondition-failed";
       break;
@@ -248,8 +260,13 @@ std::vector<Value::Entry> Mapper::assumptions(const Stated& stated, const Conten
 }
 
 // A flag or a result can say that nothing was there, but not that the operation succeeded.
-void Mapper::apply_absence(bool is_flagged_absent, Content& content) {
-  if (!may_find_nothing(f_) || content.outcome.value_or(EventType::ok) != EventType::ok) return;
+void Mapper::apply_absence(bool is_flagged_absent, LineKind kind, Content& content) {
+  if (content.outcome.value_or(EventType::ok) != EventType::ok) return;
+  if (f_ == "swap" && is_flagged_absent && content.error.is_null()) {
+    answer_with({}, content);
+    if (kind == LineKind::completion) content.value = {};  // There it may stand in for the result.
+  }
+  if (!may_find_nothing(f_)) return;
   const Value& answer = content.result.is_null() ? content.value : content.result;
   bool is_absent = is_flagged_absent;
   for (Entry* entry : entries(Role::absent)) {

@@ -38,6 +38,10 @@ inline bool is_read(std::string_view f) { return f == "read" || f == "get"; }
 // Whether a correct system may answer the operation with "no".
 inline bool is_refusable(std::string_view f) { return is_listed(" cas cad acquire release transfer txn ", f); }
 // Whether the operation returns nil when it finds nothing.
-inline bool may_find_nothing(std::string_view f) { return is_read(f) || f == "dequeue" || f == "pop" || f == "learn"; }
+inline bool may_find_nothing(std::string_view f) {
+  return is_read(f) || f == "dequeue" || f == "pop" || f == "peek" || f == "learn";
+}
+// Whether the operation answers false when it finds no room, or nothing to remove.
+inline bool may_answer_false(std::string_view f) { return is_listed(" enqueue push delete remove ", f); }
 
 }  // namespace faultline::mapped

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <set>
 #include <unordered_map>
 #include <unordered_set>
 
@@ -314,10 +315,35 @@ struct MapMembers {
   }
 };
 
+// Changes of [key value] on several keys, and reads whose argument is one of those keys.
+std::optional<Doubt> reads_of_pair_keys(const History& history, const mapped::Mapping& mapping) {
+  std::set<Value> keys;
+  EventIndex keyed_read = none;
+  bool answers_pair = false;
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    if (!history.packed(history.invoked(o)).empty()) return std::nullopt;
+    const Value& asked = history.value(history.invoked(o));
+    const bool reads = mapped::is_read(history.functions()[history.operation_function(o)]);
+    if (reads ? asked.is_null() || asked.is_list() : !asked.is_pair()) return std::nullopt;
+    answers_pair |= reads && history.outcome(o) == Outcome::ok && history.value(history.completed(o)).is_pair();
+    if (!reads) keys.insert(asked.as_list()[0]);
+    if (reads && keyed_read == none && keys.contains(asked)) keyed_read = history.invoked(o);
+  }
+  if (keyed_read == none || keys.size() < 2 || mapping.tells(mapped::Role::value)) return std::nullopt;
+  // No mapping takes the key from an invocation's value if the completion has the result there.
+  const std::string keyed = answers_pair ? "read the file with " + mapping.advice("key=value.0|value,value=value.1")
+                                         : std::string("record each key in a field named key");
+  return Doubt{history.line(keyed_read),
+               fmt::format("expected a read without an argument, found {}, which other operations have as [key value]",
+                           shown(history.value(keyed_read))),
+               fmt::format("{}; if it is about one object, read it with {}", keyed, mapping.advice("key=key"))};
+}
+
 }  // namespace
 
 std::optional<Doubt> keys_in_values(const History& history, const mapped::Mapping& mapping) {
   if (history.keys().size() > 1 || mapping.tells(mapped::Role::key)) return std::nullopt;
+  if (auto doubt = reads_of_pair_keys(history, mapping)) return doubt;
   MapMembers members;
   for (OperationIndex o = 0; o < history.operation_count(); ++o) {
     if (!history.packed(history.invoked(o)).empty() || !members.look_at(history, o)) return std::nullopt;

@@ -10,6 +10,7 @@
 #include "clients.hpp"
 #include "doubts.hpp"
 #include "recorder.hpp"
+#include "rewriting/answers.hpp"
 #include "rewriting/copier.hpp"
 #include "rewriting/drains.hpp"
 #include "rewriting/final_reads.hpp"
@@ -222,6 +223,14 @@ Result<void> Recorder::settle_values(std::string_view file) {
   }
   if (auto dequeues = without_drains(history_); dequeues && may_infer(Inference::drains))
     take(std::move(*dequeues), "drains");
+  if (auto plain = filter_ ? with_plain_answers(history_, DeleteCounts::kept) : std::nullopt;
+      plain && filter_(Inference::answers)) {
+    for (OperationIndex o = 0; o < history_.operation_count(); ++o) {
+      if (history_.outcome(o) != plain->outcome(o))
+        remark("false-answers", "a cas or cad that answered false is read as refused");
+    }
+    history_ = std::move(*plain);
+  }
   return {};
 }
 

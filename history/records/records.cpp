@@ -334,6 +334,25 @@ std::vector<Records::Step> Records::steps() const {
   return steps;
 }
 
+// The completions at whose time an operation of another client begins on the same key.
+std::uint64_t Records::count_ties(const std::vector<Step>& in_order) const {
+  std::uint64_t ties = 0;
+  std::map<Value, std::uint32_t> last_begun;  // by key, at the present time
+  for (std::size_t at = 0; at < in_order.size(); ++at) {
+    if (at > 0 && in_order[at - 1].time != in_order[at].time) last_begun.clear();
+    if (last_begun.empty() && (at + 1 == in_order.size() || in_order[at + 1].time != in_order[at].time)) continue;
+    const auto i = static_cast<std::uint32_t>(in_order[at].order % records_.size());
+    if (in_order[at].order == i) {
+      last_begun[records_[i].key] = i;
+    } else if (const auto begun = last_begun.find(records_[i].key); begun != last_begun.end()) {
+      const Value& client = records_[begun->second].client;
+      const bool is_other = begun->second != i && (client.is_null() || client != records_[i].client);
+      if (is_other && records_[i].end == Record::End::ok) ++ties;
+    }
+  }
+  return ties;
+}
+
 RawEvent Records::invocation(std::uint32_t i) const {
   const Record& record = records_[i];
   RawEvent raw;
@@ -379,7 +398,13 @@ std::optional<Records::Refused> Records::write_to(Recorder& recorder, std::optio
   number_clients(recorder);
   const auto count = static_cast<std::uint32_t>(records_.size());
   recorder.history().reserve(records_.size() * 2);
-  for (const Step& step : steps()) {
+  const std::vector<Step> in_order = steps();
+  if (const std::uint64_t ties = count_ties(in_order); ties > 0) {
+    recorder.remark("ties",
+                    "an operation began at the very time at which another client's returned: they count as overlapping",
+                    ties);
+  }
+  for (const Step& step : in_order) {
     const std::uint32_t i = step.order % count;
     auto complaint = recorder.add(step.order < count ? invocation(i) : completion(i));
     if (complaint) return Refused{std::move(*complaint), records_[i].line};

@@ -87,6 +87,7 @@ class Records {
   void settle_ends();
   void number_clients(Recorder& recorder);
   [[nodiscard]] std::vector<Step> steps() const;
+  [[nodiscard]] std::uint64_t count_ties(const std::vector<Step>& in_order) const;
   [[nodiscard]] RawEvent invocation(std::uint32_t record) const;
   [[nodiscard]] RawEvent completion(std::uint32_t record) const;
   [[nodiscard]] Instant instant(std::int64_t time) const;

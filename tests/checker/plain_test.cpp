@@ -231,6 +231,70 @@ Kind queue(std::string name, std::string model, Leaves leaves, bool nil, std::op
           }};
 }
 
+// The same collection with `size`, and with `peek` unless it is a set.
+Kind inspected(Kind kind) {
+  kind.name += "ThatIsInspected";
+  kind.ask = [ask = kind.ask, is_set = kind.model == "set"](Rng& rng) -> Asked {
+    if (rng.chance(0.6)) return ask(rng);
+    return {is_set || rng.chance(0.5) ? "size" : "peek"};
+  };
+  kind.answer = [answer = kind.answer](const Asked& asked, Rng& rng) {
+    if (asked.f == "size") return few(rng);
+    return asked.f == "peek" ? perhaps(rng) : answer(asked, rng);
+  };
+  kind.step = [step = kind.step](const Value& state, const Done& done) {
+    if (done.f == "size") return only_if(done.may_answer(items(state).size()), state);
+    const States next = step(state, done);
+    return done.f == "peek" ? only_if(!next.empty(), state) : next;
+  };
+  return kind;
+}
+
+Kind queue_with_push_and_pop() {
+  Kind kind = queue("QueueWithPushAndPop", "fifo-queue", Leaves::oldest, false, {});
+  kind.ask = [](Rng& rng) { return rng.chance(0.5) ? Asked{"pop"} : Asked{"push", few(rng)}; };
+  kind.answer = [](const Asked& asked, Rng& rng) { return asked.f == "pop" ? perhaps(rng) : Value(true); };
+  kind.step = [step = kind.step](const Value& state, Done done) {
+    if (done.f == "push") done.output = {};
+    return step(state, done);
+  };
+  return kind;
+}
+
+// The same register or store, whose cas, cad and delete answer whether they did anything.
+Kind with_refusals(Kind kind) {
+  const auto is_refusable = [](std::string_view f) { return f == "cas" || f == "cad" || f == "delete"; };
+  kind.name += "ThatRefuses";
+  kind.answer = [answer = kind.answer, is_refusable](const Asked& asked, Rng& rng) {
+    return is_refusable(asked.f) ? Value(rng.chance(0.6)) : answer(asked, rng);
+  };
+  kind.step = [step = kind.step, is_refusable](const Value& state, const Done& done) {
+    const States next = step(state, done);
+    if (!done.known || !is_refusable(done.f)) return next;
+    const bool is_possible = done.f == "delete" ? !state.is_null() : !next.empty();
+    if (!done.output.as_boolean()) return only_if(!is_possible, state);
+    return is_possible ? next : States();
+  };
+  return kind;
+}
+
+Kind counter_that_fetches(bool by_option) {
+  return {.name = by_option ? "CounterThatReturnsPrevious" : "CounterWithFetchAdd",
+          .model = "counter-with-total",
+          .options = {.returns = by_option ? Returns::previous : Returns::ignored},
+          .beginning = 0,
+          .ask = [by_option](Rng& rng) -> Asked {
+            if (rng.chance(0.2)) return {by_option ? "dec" : "fetch_sub", 1};
+            return {by_option ? "add" : "fetch_add", few(rng)};
+          },
+          .answer = [](const Asked& /*asked*/, Rng& rng) { return rng.chance(0.5) ? Value(0) : few(rng); },
+          .step =
+              [](const Value& state, const Done& done) {
+                const std::int64_t sign = done.f == "dec" || done.f == "fetch_sub" ? -1 : 1;
+                return only_if(done.may_answer(state), state.as_integer() + sign * done.input.as_integer());
+              }};
+}
+
 // Two accounts that hold three together, in a beginning that the first read tells: the twin tries all of them.
 Kind bank(std::int64_t first) {
   return {.name = "Bank",
@@ -484,6 +548,16 @@ std::vector<Kind> kinds() {
           queue("BoundedUnorderedQueue", "unordered-queue", Leaves::any, false, 1),
           queue("BoundedStack", "stack", Leaves::newest, false, 2),
           queue("BoundedLeastFirst", "priority-queue", Leaves::least, false, 2),
+          inspected(set_with_removal()),
+          inspected(queue("FifoQueue", "fifo-queue", Leaves::oldest, false, {})),
+          inspected(queue("UnorderedQueue", "unordered-queue", Leaves::any, false, {})),
+          inspected(queue("BoundedStack", "stack", Leaves::newest, false, 2)),
+          inspected(queue("LeastFirst", "priority-queue", Leaves::least, false, {})),
+          queue_with_push_and_pop(),
+          with_refusals(register_with(false)),
+          with_refusals(kv_of_anything(false)),
+          counter_that_fetches(false),
+          counter_that_fetches(true),
           bank(0),
           two_registers(),
           mortal_kv()};

@@ -162,17 +162,22 @@ TEST(Semantics, AnswersThatAreNotJudgedAreCountedAndNamedOnce) {
 }
 
 TEST(Semantics, WhatAnsweredFalseWasNotDoneAndIsToBeRecordedAsFail) {
-  for (const auto& [model, f, input] :
-       std::vector<std::tuple<std::string, std::string, Value>>{{"cas-register", "cas", pair(1, 2)},
-                                                                {"mutex", "acquire", {}},
-                                                                {"set", "add", 1},
-                                                                {"fifo-queue", "enqueue", 1},
-                                                                {"counter", "add", 1}}) {
+  for (const auto& [model, f, input] : std::vector<std::tuple<std::string, std::string, Value>>{
+           {"mutex", "acquire", {}}, {"set", "add", 1}, {"fifo-queue", "enqueue", 1}, {"counter", "add", 1}}) {
     History h;
     h.ok(h.invoke(0, f, input), false);
     const std::string error = error_of(h, model);
     EXPECT_NE(error.find("event 1: " + f + " was recorded as ok, but answered false"), std::string::npos) << error;
     EXPECT_NE(error.find("record it as fail"), std::string::npos) << error;
+  }
+}
+
+TEST(Semantics, ACasThatAnsweredFalseSawAnotherValue) {
+  for (const int expected : {1, 2}) {
+    History h;
+    h.ok(h.invoke(0, "write", 1));
+    h.ok(h.invoke(0, "cas", pair(expected, 3)), false);
+    EXPECT_EQ(kind(h, "cas-register"), expected == 1 ? VerdictKind::invalid : VerdictKind::valid);
   }
 }
 

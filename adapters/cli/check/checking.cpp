@@ -133,7 +133,7 @@ Result<Loaded> load(const std::vector<std::string>& paths, const Settings& setti
     console.note(
         fmt::format("{}: model {} (--model names another{})", path, model, also_possible(read.history, model)));
   }
-  if (settings.text("returns") == "previous" && !is_register_model(model))
+  if (settings.text("returns") == "previous" && !is_register_model(model) && model != "counter-with-total")
     return Error::bad_input(fmt::format("--returns does not apply to the model {}", model), "remove it");
   if (auto fits = apply_initial_by_key(settings, model, read, console); !fits) return fits.error();
   if (interrupts() > 0) return Loaded{.read = {}, .model = std::move(model), .unfinished = "interrupted"};

@@ -2,6 +2,7 @@
 
 #include <faultline/checker.hpp>
 #include <faultline/models.hpp>
+#include <faultline/text.hpp>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -56,6 +57,8 @@ bool suits(std::string_view name, const Signs& signs) {
   if (name == "mutex" && signs.tokens) return false;
   if ((name == "fenced-mutex" || name == "fencing") && (asks("acquire") || asks("try_acquire")) && !signs.tokens)
     return false;
+  if (name.ends_with("-queue") && (asks("push") || asks("pop")) && !asks("enqueue") && !asks("dequeue")) return false;
+  if (name == "counter-with-total" && !asks("fetch_add") && !asks("fetch_sub")) return false;
   // Both know add and read.
   if (name == "set" && asks("read") && !signs.lists && !asks("contains") && !asks("remove")) return false;
   if (name == "counter" && signs.lists) return false;
@@ -103,10 +106,13 @@ bool has_revisions(const History& history) {
 // The simplest first.
 std::vector<std::string_view> suitable_models(const Signs& signs) {
   std::vector<std::string_view> suitable;
-  for (const std::string_view name :
-       {"register",        "cas-register",   "kv",      "mutex",      "fenced-mutex", "set",          "counter",
-        "append-list",     "fifo-queue",     "stack",   "unique-ids", "bank",         "bank-total",   "multi-register",
-        "unordered-queue", "priority-queue", "fencing", "lease",      "consensus",    "atomic-commit"}) {
+  for (const std::string_view name : {"register",       "cas-register",   "kv",
+                                      "mutex",          "fenced-mutex",   "set",
+                                      "counter",        "append-list",    "fifo-queue",
+                                      "stack",          "unique-ids",     "bank",
+                                      "bank-total",     "multi-register", "unordered-queue",
+                                      "priority-queue", "fencing",        "lease",
+                                      "consensus",      "atomic-commit",  "counter-with-total"}) {
     if (suits(name, signs)) suitable.push_back(name);
   }
   return suitable;
@@ -194,9 +200,9 @@ Result<std::string> choose_model(const History& history) {
   if (signs.functions.size() == 1 && signs.functions[0] == "echo") return std::string("echo");
   const auto suitable = suitable_models(signs);
   if (!suitable.empty()) return std::string(suitable.front());
-  return Error::bad_input(
-      fmt::format("no model supports all operations of this history: {}", fmt::join(signs.functions, ", ")),
-      fmt::format("name one with --model: {}, txn, mvcc", fmt::join(model_names(), ", ")));
+  return Error::bad_input(fmt::format("no model supports all operations of this history: {}",
+                                      escape_controls(fmt::to_string(fmt::join(signs.functions, ", ")))),
+                          fmt::format("name one with --model: {}, txn, mvcc", fmt::join(model_names(), ", ")));
 }
 
 std::string also_possible(const History& history, std::string_view chosen) {

@@ -10,6 +10,7 @@
 #include <set>
 
 #include <faultline/consistency.hpp>
+#include <faultline/tested.hpp>
 #include "check/fields_option.hpp"
 #include "check/initial_by_key.hpp"
 #include "checker/explain/recording.hpp"
@@ -58,8 +59,14 @@ class Rereading {
     if (const Remark* unchecked = remark("unchecked-operations"))
       return fmt::format("Acknowledged operations without a key ({}) were left out, and may explain it.",
                          unchecked->count);
+    if (has_batches()) {
+      return "If a removal returns several elements, record one for each, or a drain whose argument is the most that "
+             "it "
+             "may take.";
+    }
     // A hint needs a few copies of the history.
     if (history_.operation_count() > std::min<std::uint64_t>(100'000, options_.memory_limit / 4000)) return {};
+    if (std::string deletes = delete_hint(); !deletes.empty()) return deletes;
     return word_hint();
   }
 
@@ -246,7 +253,8 @@ class Rereading {
     return Error::bad_input(
         "the reads are linearizable, but a change was answered with a total that the counter never had then",
         fmt::format(
-            "if the answers are the new totals, pass --model counter-with-total; if they are no totals, pass {}",
+            "if the answers are the new totals, pass --model counter-with-total, and for the old ones also --returns "
+            "previous; if they are no totals, pass {}",
             fields_with(settings_, join({entries.begin(), entries.end()}, ","))));
   }
 
@@ -316,6 +324,29 @@ class Rereading {
         "to check the values alone, pass " + fields_with(settings_, values_alone));
   }
 
+  // Whether a removal returned a list, although no element is one.
+  [[nodiscard]] bool has_batches() const {
+    bool returns_list = false;
+    for (OperationIndex o = 0; o < history_.operation_count(); ++o) {
+      if (mapped::is_listed(" enqueue push ", f_of(o)) && history_.value(history_.invoked(o)).is_list()) return false;
+      returns_list |= mapped::is_listed(" dequeue pop ", f_of(o)) && history_.outcome(o) == Outcome::ok &&
+                      history_.value(history_.completed(o)).is_list();
+    }
+    return returns_list && !settings_.given("model-program");
+  }
+
+  // If deletes never give another answer, theirs may be a mere acknowledgement.
+  [[nodiscard]] std::string delete_hint() const {
+    const auto is_delete = [&](OperationIndex o) { return f_of(o) == "delete" && history_.outcome(o) == Outcome::ok; };
+    std::set<Value> answers;
+    for (OperationIndex o = 0; o < history_.operation_count() && answers.size() < 2; ++o) {
+      if (is_delete(o)) answers.insert(history_.value(history_.completed(o)));
+    }
+    if (answers.size() != 1 || answers.begin()->is_null() || !passes(completed_as(EventType::ok, is_delete))) return {};
+    return fmt::format("If a delete answers {} whether or not the key was there, pass {}: then the history passes.",
+                       answers.begin()->to_string(), fields_with(settings_, "delete.result=-"));
+  }
+
   // The first results of reads that no operation wrote, and that a recorder might use as a marker.
   [[nodiscard]] std::vector<Value> unwritten_words() const {
     std::set<Value> written{options_.initial, Value("")};
@@ -376,6 +407,11 @@ class Rereading {
 
 Result<void> refuse_doubtful_pass(const Loaded& loaded, const Verdict& verdict, const Settings& settings,
                                   const Limits& limits) {
+  if (untested(verdict) && std::ranges::count(loaded.read.remarks, "false-answers", &Remark::kind) > 0) {
+    return Error::bad_input(
+        "no change succeeded if the answer false means that a cas was refused, so nothing was tested",
+        "if it means something else, such as no error, pass " + fields_with(settings, "cas.result=-"));
+  }
   if (verdict.kind != VerdictKind::valid) return {};
   return Rereading(loaded.read, verdict, settings, limits).refuse_pass(loaded.layout);
 }

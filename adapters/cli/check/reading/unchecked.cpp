@@ -5,9 +5,12 @@
 #include <map>
 #include <set>
 
+#include "adapters/platform/spelling.hpp"
+#include "checker/cumulative/cumulative.hpp"
 #include "checker/explain/recording.hpp"
 #include "checker/prepare.hpp"
 #include "history/causes/log_text.hpp"
+#include "history/mapping/mapping.hpp"
 #include "history/mapping/vocabulary.hpp"
 #include "history/txn/steps.hpp"
 #include "nil_reads.hpp"
@@ -150,6 +153,34 @@ DroppedAnswers count_dropped(const History& history, const Verdict& verdict, con
   return dropped;
 }
 
+// "Empty", "full" and "not found", if the file records them as failures. There is one part for each operation.
+std::vector<std::string> failed_refusals(const History& history, const CheckOptions& options) {
+  struct Failures {
+    std::size_t count = 0;
+    Value first_error;
+  };
+  std::map<std::string, Failures> by_function;
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    if (history.outcome(o) != Outcome::fail) continue;
+    const std::string& f = history.functions()[history.operation_function(o)];
+    if (!mapped::may_answer_false(f) && !mapped::is_listed(" dequeue pop peek ", f)) continue;
+    const Value& error = history.extra(history.completed(o)).get("error");
+    if (!was_not_served(error)) ++by_function.try_emplace(f, Failures{.first_error = error}).first->second.count;
+  }
+  std::vector<std::string> parts;
+  for (const auto& [f, failures] : by_function) {
+    const bool inserts = f == "enqueue" || f == "push";
+    const std::string word =
+        failures.first_error.is_null() ? "fail" : mapped::quoted_word(clip(mapped::word_of(failures.first_error), 80));
+    parts.push_back(
+        fmt::format("whether {} when {} failed ({}); if that is what {} means, pass {}--fields {}",
+                    inserts ? "the queue was full" : "nothing was there", f, failures.count, word,
+                    inserts && !options.capacity ? "--capacity N and " : "",
+                    shell_word(fmt::format("{}.{}={}", f, mapped::may_answer_false(f) ? "mismatch" : "absent", word))));
+  }
+  return parts;
+}
+
 // The elements about which a level that ignores the order of updates cannot say whether they should be there.
 std::size_t count_added_and_removed(const History& history) {
   std::set<std::pair<std::uint32_t, Value>> added, removed;
@@ -199,6 +230,10 @@ std::vector<std::string> unchecked_parts(const ReadResult& read, const Verdict& 
       options.consistency.empty() && !dropped.has_unserved_cas
           ? "; if that is why they failed, pass --failed-cas observe"
           : "");
+  const bool is_by_model =
+      !verdict.consistency && !verdict.isolation && !verdict.mvcc && verdict.model != program_model;
+  if (is_by_model && !is_of_live_run(read.history))
+    std::ranges::copy(failed_refusals(read.history, options), std::back_inserter(parts));
   add(dropped.short_replies, "unanswered reads of transactions whose reply lacks steps or is about another key", "");
   if (verdict.model == "set-full") add(count_late_additions(read.history), "additions that no read began after", "");
   const bool only_converges = verdict.consistency && verdict.consistency->asked == "eventual";

@@ -1,0 +1,70 @@
+"""A refusal is checked against the state, and a pass names those that a file records as failures."""
+import re
+
+from as_a_user import AsAUser
+from histories import call
+
+
+class Refusals(AsAUser):
+    def history(self, *calls):
+        self.write('h.edn', ''.join(calls))
+
+    def advice(self, output):
+        return re.search(r'pass (--.*?)(;|: then|$)', output, re.M)[1].replace('--capacity N and', '--capacity 2')
+
+    def test_the_advice_for_a_failed_refusal_checks_it(self):
+        enqueued, written = [call('enqueue', '1'), call('dequeue', result='1')], [call('write', '1'), call('read', result='1')]
+        for (before, after), f, argument in (enqueued, 'dequeue', 'nil'), (enqueued, 'enqueue', '2'), (written, 'delete', 'nil'):
+            for more in ', :error :no-way', '':
+                with self.subTest(f=f, more=more):
+                    self.history(before, call(f, argument, kind='fail', more=more), after)
+                    passed = self.sh('faultline check h.edn --quiet')
+                    self.assertRegex(passed, f'not checked: whether .* when {f} failed')
+                    self.sh(f'faultline check h.edn {self.advice(passed)}', 1)
+
+    def test_a_failure_of_the_connection_is_no_refusal(self):
+        self.history(call('enqueue', '1'), call('dequeue', kind='fail', more=', :error :connection-refused'), call('dequeue', result='1'))
+        self.assertNotIn('not checked', self.sh('faultline check h.edn'))
+
+    def test_the_false_of_a_cas_is_checked_and_its_certificate_verifies(self):
+        for expected, code in ('2', 0), ('1', 1):
+            self.history(call('write', '1'), call('cas', f'[{expected} 3]', 'false'), call('cas', '[1 4]', 'true'), call('read', result='4'))
+            self.assertNotIn('not checked', self.sh('faultline check h.edn --certificate c.json', code))
+            self.expect('faultline verify h.edn c.json', 0, 'confirmed')
+
+    def test_deletes_that_only_acknowledge_get_a_hint(self):
+        for answer in 'true', '1':
+            self.history(call('write', '5'), call('read', result='5'), *2 * [call('delete', result=answer)])
+            self.sh(f'faultline check h.edn {self.advice(self.sh("faultline check h.edn", 1))}')
+
+    def test_a_swap_that_found_no_key_returned_nil(self):
+        line = '{{"client":0,"call":{},"return":{},"input":{{"op":"{}","value":{}}},"output":{{"value":{},"found":{}}}}}\n'.format
+        self.write('h.jsonl', line(1, 2, 'swap', 7, 0, 'false') + line(3, 4, 'swap', 8, 7, 'true'))
+        self.sh('faultline check h.jsonl')
+
+    def test_a_contains_may_count(self):
+        self.history(call('add', '5'), call('contains', '5', '1'), call('contains', '6', '0'))
+        self.sh('faultline check h.edn')
+        self.history(call('add', '5'), call('contains', '5', '0'))
+        self.sh('faultline check h.edn', 1)
+
+    def test_push_and_pop_mean_a_stack_unless_a_queue_is_named(self):
+        self.history(call('push', '1'), call('push', '2'), call('peek', result='1'), call('size', result='2'), call('pop', result='1'))
+        self.expect('faultline check h.edn', 1, 'stack')
+        self.sh('faultline check h.edn --model fifo-queue')
+
+    def test_a_removal_of_several_elements_gets_a_hint(self):
+        self.history(call('enqueue', '1'), call('enqueue', '2'), call('dequeue', result='[1 2]'))
+        self.expect('faultline check h.edn', 1, 'several elements')
+
+    def test_reads_that_name_the_key_of_a_pair_get_a_mapping(self):
+        written = call('write', '["a" 1]') + call('write', '["b" 2]')
+        self.history(written, call('read', '"a"', '["a" 1]'))
+        self.sh('faultline check h.edn ' + re.search(r'with (--fields .*?);', self.sh('faultline check h.edn 2>&1', 64))[1])
+        self.history(written, call('read', '"a"', '1'))
+        self.expect('faultline check h.edn 2>&1', 64, 'record each key in a field')
+
+    def test_a_pass_names_a_tie_between_two_clients(self):
+        for start, is_named in (10, True), (11, False):
+            self.write('h.csv', f'client,start,end,op,value\na,0,10,write,2\nb,{start},20,write,1\nc,30,40,read,1\n')
+            self.assertEqual('count as overlapping' in self.sh('faultline check h.csv --quiet'), is_named)
