@@ -13,6 +13,7 @@
 #include <fstream>
 
 #include "adapters/platform/spelling.hpp"
+#include "history/base/ci_commands.hpp"
 #include "line_breaks.hpp"
 
 namespace faultline::cli {
@@ -45,39 +46,6 @@ bool has_utf8() {
   return true;  // nothing said: what Debian and every CI understand today
 }
 
-// The runners of GitHub Actions and Azure Pipelines obey "##[" and "##vso[" anywhere in a line of a job's output. The
-// escape is that of JSON, so that a JSON result keeps its value.
-std::string without_inline_commands(std::string_view text) {
-  std::string safe;
-  safe.reserve(text.size());
-  for (const char c : text) {
-    if (c == '[' && (safe.ends_with("##") || safe.ends_with("##vso"))) {
-      safe += "\\u005b";
-    } else {
-      safe += c;
-    }
-  }
-  return safe;
-}
-
-// GitHub's also obeys a line that begins with "::", even behind the spaces that indent a quoted log.
-std::string without_commands(std::string_view text) {
-  std::string safe;
-  safe.reserve(text.size());
-  bool begins_line = true;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    const char c = text[at];
-    if (begins_line && text.substr(at).starts_with("::")) {
-      safe += "\\u003a";
-    } else {
-      safe += c;
-    }
-    const bool is_visible = c > ' ' && c <= '~';
-    begins_line = c == '\n' || c == '\r' || (begins_line && !is_visible);
-  }
-  return without_inline_commands(safe);
-}
-
 void put_verbatim(std::FILE* stream, std::string_view text) {
   std::fwrite(text.data(), 1, text.size(), stream);
   std::fflush(stream);
@@ -86,7 +54,7 @@ void put_verbatim(std::FILE* stream, std::string_view text) {
 // Any text may quote a server's log.
 void put(std::FILE* stream, std::string_view text) {
   if (text.find("::") == text.npos && text.find("##") == text.npos) return put_verbatim(stream, text);
-  put_verbatim(stream, without_commands(text));
+  put_verbatim(stream, without_ci_commands(text));
 }
 
 // It is 0 for a file or a pipe.
@@ -170,7 +138,7 @@ void Console::annotations(std::string_view lines) {
   erase_line();
   while (!lines.empty() && annotated_++ < most) {
     const std::size_t end = std::min(lines.find('\n'), lines.size() - 1);
-    put_verbatim(stderr, without_inline_commands(lines.substr(0, end + 1)));
+    put_verbatim(stderr, without_inline_ci_commands(lines.substr(0, end + 1)));
     lines.remove_prefix(end + 1);
   }
 }

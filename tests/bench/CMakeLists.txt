@@ -54,3 +54,7 @@ target_include_directories(mvcc_history PRIVATE "${PROJECT_SOURCE_DIR}")
 add_executable(message_reading message_reading.cpp)
 target_link_libraries(message_reading PRIVATE faultline::wire faultline_flags fmt::fmt)
 target_include_directories(message_reading PRIVATE "${PROJECT_SOURCE_DIR}")
+
+add_executable(stress_rates stress_rates.cpp)
+target_link_libraries(stress_rates PRIVATE faultline::testing faultline_flags fmt::fmt)
+target_include_directories(stress_rates PRIVATE "${PROJECT_SOURCE_DIR}")

@@ -11,17 +11,13 @@
 #include <fstream>
 #include <system_error>
 
+#include "history/base/ci_commands.hpp"
+#include "history/rewriting/answers.hpp"
+#include "omissions.hpp"
 #include "reports/text/prefix_lines.hpp"
 
 namespace faultline {
 namespace {
-
-CheckOptions with_test_limits(CheckOptions options) {
-  if (options.time_limit == Duration::max()) options.time_limit = std::chrono::minutes(1);
-  if (options.memory_limit == UINT64_MAX) options.memory_limit = std::uint64_t{2} << 30U;
-  options.explain_briefly = true;
-  return options;
-}
 
 // A page that cannot be written must not hide the violation, so that is only said beside it.
 void write_test_page(const std::string& page, ReportInput& input) {
@@ -35,9 +31,20 @@ void write_test_page(const std::string& page, ReportInput& input) {
   input.report_path.clear();
 }
 
+AssertionOutcome pass_with_omissions(const History& history, std::string message) {
+  std::vector<std::string> warnings = detail::unknown_outcomes(history);
+  if (!detail::has_overlap(history))
+    warnings.emplace_back(
+        "no two calls overlapped, so no race can have shown; stress_test() starts its threads together");
+  for (const std::string& warning : warnings) message += "warning: " + warning + "\n";
+  return {.passed = true, .message = std::move(message), .warnings = std::move(warnings)};
+}
+
 template <class M>
-AssertionOutcome outcome_of_check(const History& history, const M& model, const AssertionOptions& options) {
-  const CheckOptions limited = with_test_limits(options.check);
+AssertionOutcome unescaped_outcome(const History& history, const M& model, const AssertionOptions& options) {
+  if (std::string refusal = detail::mixed_keys(history); !refusal.empty())
+    return {.passed = false, .message = std::move(refusal)};
+  const CheckOptions limited = detail::with_test_limits(options.check);
   auto checked = check_and_verify(history, model, limited);
   if (!checked) return {.passed = false, .message = checked.error().to_string()};
 
@@ -58,7 +65,7 @@ AssertionOutcome outcome_of_check(const History& history, const M& model, const 
 
   std::string message = render_terminal(input, {});
   for (const std::string& failure : input.unwritten) message += failure + "\n";
-  if (is_valid) return {.passed = true, .message = std::move(message)};
+  if (is_valid) return pass_with_omissions(history, std::move(message));
   for (const std::string& warning : checked.value().warnings) message += "warning: " + warning + "\n";
   if (!input.verdict->anomalies.empty()) {
     const std::string steps = reports::prefix_lines(history, input.verdict->anomalies.front());
@@ -67,7 +74,24 @@ AssertionOutcome outcome_of_check(const History& history, const M& model, const 
   return {.passed = false, .message = std::move(message)};
 }
 
+template <class M>
+AssertionOutcome outcome_of_check(const History& history, const M& model, const AssertionOptions& options) {
+  // The checker does this too, but the page has to show a refused cas as one that failed.
+  const auto plain = std::same_as<M, CustomModel> ? std::nullopt : with_plain_answers(history, DeleteCounts::kept);
+  AssertionOutcome outcome = unescaped_outcome(plain ? *plain : history, model, options);
+  outcome.message = without_ci_commands(outcome.message);
+  for (std::string& warning : outcome.warnings) warning = without_ci_commands(warning);
+  return outcome;
+}
+
 }  // namespace
+
+CheckOptions detail::with_test_limits(CheckOptions options) {
+  if (options.time_limit == Duration::max()) options.time_limit = std::chrono::minutes(1);
+  if (options.memory_limit == UINT64_MAX) options.memory_limit = std::uint64_t{2} << 30U;
+  options.explain_briefly = true;
+  return options;
+}
 
 AssertionOutcome check_assertion(const History& history, std::string_view model, const AssertionOptions& options) {
   return outcome_of_check(history, model, options);

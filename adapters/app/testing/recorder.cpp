@@ -9,6 +9,23 @@
 namespace faultline {
 namespace {
 
+// The recorder's atomics order the calls that do not overlap. If ThreadSanitizer knew that, it would report no race between
+// them. So it must not instrument these two functions, and they use no std::atomic, whose members it would instrument.
+#if defined(__clang__)
+#define FL_UNSEEN_BY_SANITIZERS __attribute__((noinline, disable_sanitizer_instrumentation))
+#else
+#define FL_UNSEEN_BY_SANITIZERS __attribute__((noinline, no_sanitize_thread))
+#endif
+
+FL_UNSEEN_BY_SANITIZERS std::uint64_t take_number(std::uint64_t& counter) {
+  return __atomic_fetch_add(&counter, 1, __ATOMIC_SEQ_CST);
+}
+
+FL_UNSEEN_BY_SANITIZERS HistoryRecorder::Client* replace_latest(HistoryRecorder::Client*& latest,
+                                                                HistoryRecorder::Client* added) {
+  return __atomic_exchange_n(&latest, added, __ATOMIC_SEQ_CST);
+}
+
 // In histories of other recorders, a null may stand for an argument that only the completion has.
 OperationIndex record_invocation(History& history, Event invocation) {
   static const Value marked = Value::map({{null_argument_field, true}});
@@ -23,12 +40,12 @@ OperationIndex record_invocation(History& history, Event invocation) {
 void HistoryRecorder::Client::invoke(std::string_view f, Value input, Value key) {
   FL_ASSERT(!is_calling() && "a client makes one call at a time: give each thread a client of its own");
   entries_.push_back({.f = std::string(f), .key = std::move(key), .value = std::move(input), .time = recorder_.now()});
-  entries_.back().number = recorder_.events_++;
+  entries_.back().number = take_number(recorder_.events_);
 }
 
 void HistoryRecorder::Client::complete(EventType type, Value value) {
   const Instant time = recorder_.now();
-  const std::uint64_t number = recorder_.events_++;
+  const std::uint64_t number = take_number(recorder_.events_);
   FL_ASSERT(is_calling() && "a completion needs an invocation");
   entries_.push_back({.type = type, .f = {}, .key = {}, .value = std::move(value), .time = time, .number = number});
 }
@@ -46,8 +63,7 @@ HistoryRecorder::~HistoryRecorder() {
 
 HistoryRecorder::Client& HistoryRecorder::client() {
   auto* const added = new Client(*this);
-  added->earlier_ = latest_;
-  while (!latest_.compare_exchange_weak(added->earlier_, added)) continue;
+  added->earlier_ = replace_latest(latest_, added);
   return *added;
 }
 

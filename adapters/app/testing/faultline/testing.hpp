@@ -3,6 +3,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <faultline/checker.hpp>
 
@@ -20,7 +21,13 @@ struct AssertionOutcome {
   // check do not.
   bool passed = false;
   std::string message;  // the result as `faultline check` prints it, and the counterexample
+  // What a pass has left out, such as that no calls overlapped. They are part of the message too.
+  std::vector<std::string> warnings = {};
 };
+
+namespace detail {
+CheckOptions with_test_limits(CheckOptions options);
+}  // namespace detail
 
 // Checks the history, verifies the verdict, and writes the page. The model is a name of the catalogue or an object.
 AssertionOutcome check_assertion(const History& history, std::string_view model, const AssertionOptions& options = {});

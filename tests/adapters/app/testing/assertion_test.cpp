@@ -91,6 +91,48 @@ TEST(Assertion, ARecordedNullIsTheArgumentWhateverTheCallReturns) {
   }
 }
 
+TEST(Assertion, APassSaysThatNoCallsOverlappedOrThatManyOutcomesAreUnknown) {
+  History history;
+  history.ok(history.invoke(0, "push", 1), true);
+  history.ok(history.invoke(0, "pop"), 1);
+  ::testing::internal::CaptureStdout();
+  EXPECT_TRUE(is_linearizable("fifo-queue", history));
+  EXPECT_PRED_FORMAT2(IsSubstring, "warning: no two calls overlapped", ::testing::internal::GetCapturedStdout());
+
+  const OperationIndex slow = history.invoke(1, "push", 2);
+  history.ok(history.invoke(0, "pop"));
+  history.ok(slow);
+  EXPECT_EQ(check_assertion(history, "fifo-queue").warnings, std::vector<std::string>());
+
+  history.info(history.invoke(0, "pop"), "exception");
+  const AssertionOutcome outcome = check_assertion(history, "fifo-queue");
+  EXPECT_TRUE(outcome.passed);
+  EXPECT_PRED_FORMAT2(IsSubstring, "1 of 3 calls of pop is unknown", outcome.warnings.at(0));
+}
+
+TEST(Assertion, ACallWithoutAKeyAmongCallsWithKeysIsRefused) {
+  HistoryRecorder recorder;
+  auto& client = recorder.client();
+  client.record("put", 5, "k", [] {});
+  client.record("delete", "k", [] {});
+  client.record("get", nullptr, "k", [] { return 5; });
+  const AssertionOutcome outcome = check_assertion(recorder.history(), "kv");
+  EXPECT_FALSE(outcome.passed);
+  EXPECT_PRED_FORMAT2(IsSubstring, "A call of delete has no key, but one of put has", outcome.message);
+}
+
+TEST(Assertion, NoMessageIsACommandOfACiRunner) {
+  const std::string markup = "\n::error::x ##[error]x ##vso[x]";
+  History history;
+  history.ok(history.invoke(0, "write", 1));
+  history.ok(history.invoke(0, "read"), markup);
+  for (const std::string& model : {std::string("register"), markup}) {
+    const std::string message = check_assertion(history, model, {.test_command = markup}).message;
+    for (const char* command : {"\n::", "##[", "##vso["})
+      EXPECT_PRED_FORMAT2(::testing::IsNotSubstring, command, message);
+  }
+}
+
 TEST(Assertion, ABuiltInModelBeginsAsItsObjectSays) {
   History history;
   history.ok(history.invoke(0, "read"), 4);
