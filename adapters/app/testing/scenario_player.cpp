@@ -65,7 +65,8 @@ bool ScenarioPlayer::meet() {
 
 void ScenarioPlayer::follow(unsigned thread) {
   while (meet()) {
-    perform(seats_[thread], seats_[thread].steps);
+    Seat& seat = seats_[(thread + leaders_seat_) % seats_.size()];
+    perform(seat, seat.steps);
     if (!meet()) return;
   }
 }
@@ -101,11 +102,14 @@ std::optional<History> ScenarioPlayer::play(unsigned length) {
     note_exception("Making the object");
     return std::nullopt;
   }
-  perform(seats_[0], before);
+  // The new object is in this core's cache, which narrows the races of this thread's calls. So the threads swap seats.
+  leaders_seat_ = rng_.below(seats_.size());
+  Seat& own = seats_[leaders_seat_];
+  perform(own, before);
   if (!meet()) return std::nullopt;
-  perform(seats_[0], seats_[0].steps);
+  perform(own, own.steps);
   if (!meet()) return std::nullopt;
-  perform(seats_[0], after);
+  perform(own, after);
   if (is_stopped_) return std::nullopt;
   object_.reset();
   return recorder_->history();

@@ -41,6 +41,7 @@ class ScenarioPlayer {
     int first = 0, value = 0;
     std::uint64_t delay = 0;  // iterations of an empty loop before it
   };
+  // The part of one thread in a scenario.
   struct alignas(64) Seat {
     std::vector<std::size_t> operations;  // those that this thread may perform
     std::vector<Step> steps;
@@ -57,6 +58,7 @@ class ScenarioPlayer {
   const StressSubject& subject_;
   const std::vector<int> cores_;
   std::vector<Seat> seats_;
+  std::size_t leaders_seat_ = 0;  // in this scenario; the other threads follow in turn
   std::vector<std::size_t> all_operations_;
   Rng rng_{1};
   std::uint64_t values_ = 0;  // of this scenario; 0: each is new
