@@ -100,6 +100,7 @@ class StressRun {
         fmt::format("{} scenarios on {} threads, with overlapping calls in {}", played_.load(), threads_, overlapping_);
     if (shown_) {
       AssertionOutcome shown = assertion(*shown_, options_.page);
+      if (!shown.message.ends_with('\n')) shown.message += '\n';
       if (!shown.passed) return {.passed = false, .message = fmt::format("{}played: {}\n", shown.message, extent)};
       return failure(
           "The model gave two verdicts on one history. Its functions must depend on their arguments alone.\n");
@@ -176,7 +177,8 @@ class StressRun {
       has_passed_ = true;
       unknown_ = unknown_outcomes(all);
     }
-    shown_ = has_passed_ ? std::nullopt : std::optional(std::move(all));
+    if (has_passed_) shown_.reset();
+    if (!has_passed_ && (!shown_ || all.size() > shown_->size())) shown_ = std::move(all);
     return true;
   }
 

@@ -52,6 +52,10 @@ class HistoryRecorder {
   // Makes one call at a time, and is used by one thread at a time.
   class Client {
    public:
+    // The recorder would not see what a copy records: write `auto& client`.
+    Client(const Client&) = delete;
+    Client& operator=(const Client&) = delete;
+
     // Records `call()` and returns its result. If it throws, the operation may or may not have taken effect.
     // Operations with different keys are checked as operations on different objects.
     template <std::invocable Callable, class Input, class Key>
