@@ -13,6 +13,7 @@
 #include "models/delete_answers.hpp"
 #include "models/kv_register.hpp"
 #include "models/plain.hpp"
+#include "models/words.hpp"
 #include "monitors/monitor.hpp"
 #include "monitors/sets/members.hpp"
 #include "monitors/tallies.hpp"
@@ -113,6 +114,24 @@ std::vector<Value> first_members(const PlainModel& set) {
   return static_cast<const Set::State*>(state.get())->sorted();
 }
 
+// Monitors know no capacity, peek or size. But what they refute without these stays refuted with them. The shrinker gets
+// no such answer, since the verifier has only the general search for these objects and could not confirm its core.
+std::optional<SearchResult> refuted_by_monitor(const PlainModel& model, const Items& items, const Budget& budget) {
+  const std::optional<AnyModel> container = PlainModel::Rules::of(model).unbounded();
+  if (!container || budget.kind_only) return std::nullopt;
+  Items some;
+  for (const Item& item : items) {
+    if ((item.call.f == "enqueue" || item.call.f == "push") && item.call.input.is_null()) return std::nullopt;
+    if (!item.call.failed && !models::inspects(item.call)) some.push_back(item);
+  }
+  const auto found = with_concrete(*container, [&]<class M>(const M& concrete) -> std::optional<SearchResult> {
+    if constexpr (is_container_model<M>) return some.empty() ? std::nullopt : monitor(concrete, some, budget);
+    return std::nullopt;
+  });
+  if (!found || found->kind != VerdictKind::invalid) return std::nullopt;
+  return SearchResult{.kind = found->kind, .died_at = found->died_at, .engine = found->engine};
+}
+
 // The general search without operations that it need not place.
 template <class M>
 SearchResult search_seen(const Items& items, const M& model, const Budget& budget) {
@@ -157,13 +176,13 @@ SearchResult decide(const M& model, std::string_view name, const Items& items, c
       if (auto found = monitor(model, items, budget)) return *found;
     } else if (model.name == Set::name && only(items, {"add", "remove", "read", "contains"})) {
       if (auto found = monitor_members(items, first_members(model), budget)) return *found;
+    } else if (auto found = refuted_by_monitor(model, items, budget)) {
+      return *found;
     }
     if (name == "monitor") return {.engine = "monitor", .reason = "the monitor cannot decide this history"};
   }
   // The generic engines remain as a second opinion under their own names.
-  constexpr bool is_container = std::is_same_v<M, FifoQueue> || std::is_same_v<M, UnorderedQueue> ||
-                                std::is_same_v<M, Stack> || std::is_same_v<M, PriorityQueue>;
-  if constexpr (std::is_same_v<M, Kv> || is_container) {
+  if constexpr (std::is_same_v<M, Kv> || is_container_model<M>) {
     if (auto found = name == "auto" ? search_container(model, items, budget) : std::nullopt) return *found;
     if (name == "auto") return search_seen(items, model, budget);
   }

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <array>
 #include <numeric>
-#include <set>
 
 #include <faultline/text.hpp>
 
@@ -17,7 +16,6 @@
 #include "registers/versions.hpp"
 #include "registers/widest.hpp"
 #include "set_elements.hpp"
-#include "txn/excerpt.hpp"
 
 namespace faultline {
 
@@ -123,6 +121,17 @@ class Explainer {
     return call.result_known && observes ? shown(call.output) : "";
   }
 
+  [[nodiscard]] bool is_register() const {
+    return model_.name == "register" || model_.name == "cas-register" || model_.name == "kv";
+  }
+
+  // An open cas is legal also where it does nothing.
+  [[nodiscard]] bool would_not_match(const Item& item) const {
+    if (!is_register() || item.call.f != "cas") return false;
+    const Call succeeded{.f = item.call.f, .input = item.call.input, .output = {}, .result_known = true};
+    return model_.refusal(core_.items, prefix_, succeeded).has_value();
+  }
+
   void find_candidates() {
     if (!prefix_known_) return;
     const std::uint32_t blocked = stuck();
@@ -141,8 +150,9 @@ class Explainer {
         longer.push_back(i);
         const std::string after = model_.states(core_.items, longer).back();
         candidate.needs.clear();
-        candidate.why = fmt::format("{} may have happened and leads to {}, but {} stays impossible", name_of(item),
-                                    after, name_of(core_.items[blocked]));
+        const std::string effect = would_not_match(item) ? "does not match here, so"
+                                                         : fmt::format("may have happened and leads to {}, but", after);
+        candidate.why = fmt::format("{} {} {} stays impossible", name_of(item), effect, name_of(core_.items[blocked]));
       }
       anomaly_.candidates.push_back(std::move(candidate));
     }
@@ -228,7 +238,10 @@ class Explainer {
   }
 
   // ", which returned 3"
-  static std::string result_of(const Item& item) {
+  std::string result_of(const Item& item) const {
+    const std::string& f = history_.functions()[history_.operation_function(item.operation)];
+    if (item.call.f == "cas" && (f == "swap" || f == "write" || f == "put"))  // It returned what it replaced.
+      return ", which returned " + shown(item.call.input.as_list()[0]);
     return item.call.result_known && !item.call.output.is_null() ? ", which returned " + shown(item.call.output) : "";
   }
 
@@ -238,8 +251,7 @@ class Explainer {
     if (refusal.ends_with('.')) return capital(name_of(item)) + " " + refusal;
     if (std::string sentence = refusal_in_forced_state(item); !sentence.empty()) return sentence;
     // The operations of a register show their values. Other states are worth an example.
-    const bool is_register = model_.name == "register" || model_.name == "cas-register" || model_.name == "kv";
-    if (is_register || refusal.empty() || !prefix_follows_real_time(item)) return conflict(item);
+    if (is_register() || refusal.empty() || !prefix_follows_real_time(item)) return conflict(item);
     return fmt::format("{} In the order that gets furthest, it {}.", conflict(item), refusal);
   }
 
@@ -438,61 +450,6 @@ Anomaly explain_core(const History& history, const ModelView& model, const Items
   Anomaly anomaly = Explainer(history, model, items, core, engine, budget, budget.stop).run();
   anomaly = with_versions_applied(history, items, core, std::move(anomaly));
   return with_recording_remark(history, model, items, core.items, std::move(anomaly), engine, budget);
-}
-
-namespace {
-
-// What an ok operation was about: the invocation says it, or else the completion.
-Value argument_of(const History& history, OperationIndex operation) {
-  const Operation known = history.operation(operation);
-  return known.is_ok() && known.input.is_null() ? known.output : known.input;
-}
-
-// The sources from before the core's start that can stand in front of it: a cas only behind a write of what it expects.
-std::vector<OperationIndex> earlier_sources(const History& history, const Anomaly& anomaly) {
-  std::vector<OperationIndex> earlier;
-  std::set<Value> stored;
-  for (const OperationIndex source : anomaly.sources) {
-    const bool is_earlier = anomaly.since != none && history.outcome(source) == Outcome::ok &&
-                            history.completed(source) < history.invoked(anomaly.since);
-    const Value argument = argument_of(history, source);
-    const bool is_cas = history.functions()[history.operation_function(source)] == "cas" && argument.is_pair();
-    if (!is_earlier || (is_cas && !stored.contains(argument.as_list()[0]))) continue;
-    stored.insert(is_cas ? argument.as_list()[1] : argument);
-    earlier.push_back(source);
-  }
-  return earlier;
-}
-
-}  // namespace
-
-History minimal_history(const History& history, const Anomaly& anomaly) {
-  if (!anomaly.excerpt.empty()) return txn::history_of(anomaly.excerpt);
-  if (!anomaly.level.empty() || anomaly.revisions) return history;
-  enum class Part : std::uint8_t { absent, as_it_was, relaxed };
-  std::vector<Part> parts(history.operation_count(), Part::absent);
-  for (const OperationIndex operation : earlier_sources(history, anomaly)) parts[operation] = Part::as_it_was;
-  for (const OperationIndex operation : anomaly.core) parts[operation] = Part::as_it_was;
-  for (const OperationIndex operation : anomaly.context) parts[operation] = Part::relaxed;
-  const OperationIndex other = anomaly.contradicted;
-  if (other != none && parts[other] == Part::absent && history.outcome(other) == Outcome::fail)
-    parts[other] = Part::as_it_was;
-  History minimal;
-  for (EventIndex i = 0; i < history.size(); ++i) {
-    const OperationIndex operation = history.operation_of(i);
-    if (operation == none || parts[operation] == Part::absent) continue;
-    Event event = history.event(i);
-    if (parts[operation] == Part::relaxed && event.type != EventType::invoke) {
-      event.type = EventType::info;
-      event.value = {};
-    }
-    if (event.type == EventType::invoke && parts[operation] == Part::relaxed)
-      event.value = argument_of(history, operation);
-    if (anomaly.elements && event.type == EventType::ok && event.f == "read")
-      event.value = only_elements(event.value, *anomaly.elements);
-    FL_ASSERT(minimal.append(std::move(event)).ok());
-  }
-  return minimal;
 }
 
 }  // namespace faultline

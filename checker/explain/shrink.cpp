@@ -160,6 +160,8 @@ class Shrinker {
   }
 
   void choose_start() {
+    // A start hides the insertions before it, so that a later removal seems to return what nobody inserted.
+    if (is_queue_or_stack(model_) && items_.size() <= most_halved) return;
     std::vector<std::uint32_t> starts;
     for (std::uint32_t i = 0; i < items_.size(); ++i) {
       if (items_[i].completed != none && settles(model_, items_[i].call, holds_nil_)) starts.push_back(i);

@@ -17,9 +17,11 @@ namespace {
 
 bool inserts(const Call& call) { return call.f == "enqueue" || call.f == "push"; }
 
-std::string refusal(bool was_full, std::uint64_t capacity, const std::string& state) {
-  if (was_full) return fmt::format("was refused, but the queue holds {} and its capacity is {}", state, capacity);
-  return fmt::format("succeeded, but the queue is full: {}", state);
+std::string refusal(const Call& call, std::uint64_t capacity, const std::string& state) {
+  const std::string_view container = call.f == "push" ? "stack" : "queue";
+  if (call.failed)
+    return fmt::format("was refused, but the {} has room for {} and holds {}", container, capacity, state);
+  return fmt::format("succeeded, but the {} is full: {}", container, state);
 }
 
 template <class M>
@@ -30,6 +32,7 @@ struct Bounded {
   std::uint64_t capacity;
 
   static std::span<const FunctionSpec> functions() { return M::functions(); }
+  [[nodiscard]] AnyModel unbounded() const { return queue; }
   [[nodiscard]] State init() const { return queue.init(); }
   [[nodiscard]] std::optional<State> step(const State& state, const Call& call) const {
     if (!inserts(call)) return queue.step(state, call);
@@ -46,7 +49,7 @@ struct Bounded {
   [[nodiscard]] std::string describe(const State& state) const { return queue.describe(state); }
   [[nodiscard]] std::string explain(const State& state, const Call& call) const {
     if (step(state, call)) return {};
-    return inserts(call) ? refusal(call.failed, capacity, describe(state)) : queue.explain(state, call);
+    return inserts(call) ? refusal(call, capacity, describe(state)) : queue.explain(state, call);
   }
 };
 
@@ -58,6 +61,7 @@ struct BoundedBag {
   std::uint64_t capacity;
 
   static std::span<const FunctionSpec> functions() { return UnorderedQueue::functions(); }
+  [[nodiscard]] AnyModel unbounded() const { return UnorderedQueue{.initial = initial}; }
   [[nodiscard]] State init() const { return {initial}; }
   [[nodiscard]] std::optional<State> step(const State& state, const Call& call) const {
     State next;
@@ -100,7 +104,7 @@ struct BoundedBag {
   }
   [[nodiscard]] std::string explain(const State& state, const Call& call) const {
     if (step(state, call)) return {};
-    if (inserts(call)) return refusal(call.failed, capacity, describe(state));
+    if (inserts(call)) return refusal(call, capacity, describe(state));
     if (call.f == "size") return models::wrong_size(call, describe(state));
     if (call.output.is_null()) return fmt::format("found nothing, but the queue is {}", describe(state));
     return fmt::format("returned {}, but the queue is {}", shown(call.output), describe(state));

@@ -17,6 +17,11 @@ inline bool has_deleted_value(const Call& call) {
   return call.output.is_boolean() && call.result_known && (call.f == "write" || call.f == "put");
 }
 
+// As a delete that answered false does.
+inline bool only_finds_nothing(const Call& call) {
+  return call.f == "cas" && !call.failed && call.input.as_list()[0].is_null() && call.input.as_list()[1].is_null();
+}
+
 // Under Returns::previous, the number that a delete answers is a value.
 inline std::optional<History> with_plain_answers(const History& history, Returns returns) {
   return with_plain_answers(history, returns == Returns::previous ? DeleteCounts::kept : DeleteCounts::rewritten);

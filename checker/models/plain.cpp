@@ -70,10 +70,6 @@ std::vector<Value> first_elements(const PriorityQueue& queue) { return queue.ini
 std::vector<Value> first_elements(const UnorderedQueue& queue) { return queue.initial.sorted(); }
 
 template <class M>
-constexpr bool is_container = std::is_same_v<M, FifoQueue> || std::is_same_v<M, Stack> ||
-                              std::is_same_v<M, PriorityQueue> || std::is_same_v<M, UnorderedQueue>;
-
-template <class M>
 AnyModel holding_nil(M model) {
   if constexpr (!std::is_same_v<M, UnorderedQueue>) model.holds_nil = true;
   return plain(M::name, std::move(model));
@@ -88,7 +84,7 @@ AnyModel fit(const M& model, const History& history, const CheckOptions& options
   if constexpr (std::is_same_v<M, Set>) {
     if (does(history, {"remove", "size"}) || has_set_answers(history)) return plain(M::name, model);
   }
-  if constexpr (is_container<M>) {
+  if constexpr (is_container_model<M>) {
     if (options.capacity) return make_bounded(model, *options.capacity);
     const bool is_inspected = does(history, {"peek", "size"});
     if (is_inspected && std::is_same_v<M, UnorderedQueue>) return make_bounded(model, UINT64_MAX);
@@ -118,7 +114,7 @@ AnyModel fitted_to_any(const AnyModel& model) {
   return with_concrete(model, [](const auto& concrete) -> AnyModel {
     using M = std::decay_t<decltype(concrete)>;
     if constexpr (std::is_same_v<M, Kv>) return make_store(Value::string(concrete.initial));
-    if constexpr (is_container<M>) return holding_nil(concrete);
+    if constexpr (is_container_model<M>) return holding_nil(concrete);
     return concrete;
   });
 }

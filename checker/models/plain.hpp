@@ -18,12 +18,19 @@
 
 namespace faultline {
 
+template <class M>
+constexpr bool is_container_model = std::is_same_v<M, FifoQueue> || std::is_same_v<M, UnorderedQueue> ||
+                                    std::is_same_v<M, Stack> || std::is_same_v<M, PriorityQueue>;
+
 struct PlainModel::Rules {
   Rules() = default;
   Rules(const Rules&) = delete;
   Rules& operator=(const Rules&) = delete;
   virtual ~Rules() = default;
+  static const Rules& of(const PlainModel& model) { return *model.rules_; }
   [[nodiscard]] virtual std::span<const FunctionSpec> functions() const = 0;
+  // Of a queue or stack: the same without a capacity.
+  [[nodiscard]] virtual std::optional<AnyModel> unbounded() const { return std::nullopt; }
   [[nodiscard]] virtual State init() const = 0;
   [[nodiscard]] virtual std::optional<State> step(const State& state, const Call& call) const = 0;
   [[nodiscard]] virtual bool equal(const State& a, const State& b) const = 0;
@@ -53,6 +60,11 @@ class PlainRules final : public PlainModel::Rules {
   explicit PlainRules(M model) : model_(std::move(model)) {}
 
   [[nodiscard]] std::span<const FunctionSpec> functions() const override { return model_.functions(); }
+  [[nodiscard]] std::optional<AnyModel> unbounded() const override {
+    if constexpr (is_container_model<M>) return model_;
+    if constexpr (requires { model_.unbounded(); }) return model_.unbounded();
+    return std::nullopt;
+  }
   [[nodiscard]] State init() const override { return hold(model_.init()); }
   [[nodiscard]] std::optional<State> step(const State& state, const Call& call) const override {
     auto next = model_.step(held(state), call);

@@ -137,7 +137,7 @@ std::string Stack::explain(const State& state, const Call& call) const {
   if (step(state, call)) return {};
   if (call.f == "size") return models::wrong_size(call, describe(state));
   if (state.size() == 0) return fmt::format("returned {}, but the stack is empty", shown(call.output));
-  if (call.output.is_null()) return fmt::format("found nothing, but the stack is {}, top first", describe(state));
+  if (call.output.is_null()) return fmt::format("found nothing, but the stack, top first, is {}", describe(state));
   return fmt::format("returned {}, but {} is on top of the stack {}", shown(call.output), shown(state.top()),
                      describe(state));
 }

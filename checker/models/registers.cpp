@@ -43,6 +43,7 @@ constexpr std::array kv_functions{
 
 std::string cas_refusal(const Value& state, const Call& call) {
   if (call.failed) return fmt::format("failed, but the register holds {}, the value it expected", shown(state));
+  if (only_finds_nothing(call)) return fmt::format("found nothing, but the register holds {}", shown(state));
   return fmt::format("expected {}, but the register holds {}", shown(cas_from(call)), shown(state));
 }
 
@@ -68,6 +69,7 @@ std::string Register::describe(const State& state) const { return shown(state); 
 std::string Register::explain(const State& state, const Call& call) const {
   if (step(state, call)) return {};
   if (has_deleted_value(call)) return std::string(deleted_nothing);
+  if (only_finds_nothing(call)) return cas_refusal(state, call);
   const Value& seen = call.f == "cas" ? cas_from(call) : call.output;
   return fmt::format("returned {}, but the register holds {}", shown(seen), shown(state));
 }

@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <faultline/history.hpp>
 #include <faultline/model.hpp>
@@ -26,12 +27,26 @@ class SetAnswers {
   SetAnswers() = default;  // There are none.
   explicit SetAnswers(const History& history) : history_(&history) {
     find_numbers();
-    exist_ = has_evidence();
+    shown_by_ = find_evidence();
   }
 
-  [[nodiscard]] bool exist() const { return exist_; }
+  [[nodiscard]] bool exist() const { return shown_by_ != none; }
   // A boolean, or null.
-  [[nodiscard]] Value of(OperationIndex o) const { return exist_ ? candidate(o) : Value(); }
+  [[nodiscard]] Value of(OperationIndex o) const { return exist() ? candidate(o) : Value(); }
+  // The first changes of one element, which show by themselves that the answers count. REQUIRES: exist().
+  [[nodiscard]] std::vector<OperationIndex> evidence() const {
+    std::vector<OperationIndex> changes;
+    bool has_denial = false;
+    for (OperationIndex o = 0; o < history_->operation_count(); ++o) {
+      if (o > shown_by_ && (has_denial || f_of(shown_by_) == "remove")) break;
+      const bool is_same =
+          history_->operation_key_id(o) == history_->operation_key_id(shown_by_) && element(o) == element(shown_by_);
+      if (!is_same || (f_of(o) != "add" && f_of(o) != "remove")) continue;
+      changes.push_back(o);
+      has_denial = has_denial || candidate(o) == Value(false);
+    }
+    return changes;
+  }
 
  private:
   // The integers with which one function completed.
@@ -72,14 +87,14 @@ class SetAnswers {
 
   // The answer of an add may only say whether it was performed, so this takes a remove that answers, or a denial for an
   // element that is added more than once. A 0 alone may be a status or a size, so numbers also take a 1.
-  [[nodiscard]] bool has_evidence() const {
+  [[nodiscard]] OperationIndex find_evidence() const {
     std::map<std::pair<std::uint32_t, Value>, int> adds;  // of the elements that some add has denied adding
     bool has_added = false, has_removed_none = false;
     for (OperationIndex o = 0; o < history_->operation_count(); ++o) {
       const Value changed = candidate(o);
       if (changed.is_null()) continue;
       if (f_of(o) == "remove") {
-        if (answer(o) != Value(0)) return true;
+        if (answer(o) != Value(0)) return o;
         has_removed_none = true;
       } else if (changed == Value(false)) {
         adds[{history_->operation_key_id(o), element(o)}] = 0;
@@ -87,18 +102,18 @@ class SetAnswers {
         has_added = true;
       }
     }
-    if (has_removed_none || (added_.are_flags() && !has_added)) return false;
+    if (has_removed_none || (added_.are_flags() && !has_added)) return none;
     for (OperationIndex o = 0; !adds.empty() && o < history_->operation_count(); ++o) {
       if (f_of(o) != "add") continue;
       const auto counted = adds.find({history_->operation_key_id(o), element(o)});
-      if (counted != adds.end() && ++counted->second > 1) return true;
+      if (counted != adds.end() && ++counted->second > 1) return o;
     }
-    return false;
+    return none;
   }
 
   const History* history_ = nullptr;
   Numbers added_, removed_;
-  bool exist_ = false;
+  OperationIndex shown_by_ = none;
 };
 
 inline bool has_set_answers(const History& history) { return SetAnswers(history).exist(); }

@@ -15,6 +15,7 @@
 #include <set>
 
 #include "classify.hpp"
+#include "models/delete_answers.hpp"
 #include "premises.hpp"
 
 namespace faultline {
@@ -236,13 +237,14 @@ class Registers {
                     fmt::format("{} failed, although {} was {} all the while it ran, {}.", act, what, value,
                                 against == nullptr ? "from the beginning" : "since " + facts_.act(*against)));
       }
+      const std::string_view did = only_finds_nothing(cas->call) ? "found nothing" : "succeeded";
       if (against == nullptr) {
         const bool later = ever(from).size() > (product(*cas) == from ? 1U : 0U);
         return make("cas-impossible", *cas, against,
-                    fmt::format("{} succeeded, but {} was {} {}.", act, what, later ? "not yet" : "never", value));
+                    fmt::format("{} {}, but {} was {} {}.", act, did, what, later ? "not yet" : "never", value));
       }
       return make("cas-impossible", *cas, against,
-                  fmt::format("{} succeeded, but {} was never {} while it ran: {} it began.", act, what, value,
+                  fmt::format("{} {}, but {} was never {} while it ran: {} it began.", act, did, what, value,
                               facts_.had_completed_before(*against, *cas)));
     }
     return std::nullopt;

@@ -2,7 +2,10 @@
 import re
 
 from as_a_user import AsAUser
-from histories import call
+from histories import call, event
+
+OVERLAPPING_SWAPS = [call('write', '1'), event('invoke', 'write', '3'), event('invoke', 'swap', '4', 1), event('ok', 'write', '3'),
+                     event('ok', 'swap', '1', 1), call('swap', '5', '4')]
 
 
 class Refusals(AsAUser):
@@ -36,6 +39,33 @@ class Refusals(AsAUser):
         for answer in 'true', '1':
             self.history(call('write', '5'), call('read', result='5'), *2 * [call('delete', result=answer)])
             self.sh(f'faultline check h.edn {self.advice(self.sh("faultline check h.edn", 1))}')
+
+    def test_a_delete_that_answered_false_is_said_to_have_found_nothing(self):
+        self.history(call('write', '1'), call('delete', result='false'))
+        self.expect('faultline check h.edn', 1, r'\(line 4\) found nothing, but')
+
+    def test_a_counterexample_keeps_the_answers_that_it_needs(self):
+        both_added = [event(kind, 'add', value, process) for kind, value in (('invoke', '2'), ('ok', 'true')) for process in (0, 1)]
+        repeated = [*2 * [call('enqueue', '2')], call('dequeue'), call('dequeue', result='2')]
+        for model, calls in (('set', [call('add', '7', 'true'), call('remove', '7', 'true'), *both_added]),
+                             ('set', [call('add', '7', '1'), call('add', '7', '0'), call('add', '5', '0')]),
+                             ('register', OVERLAPPING_SWAPS), ('fifo-queue', repeated)):
+            with self.subTest(calls=calls):
+                self.history(*calls)
+                whole = self.sh(f'faultline check h.edn --model {model} --minimal m.jsonl --quiet', 1)
+                minimal = self.sh(f'faultline check m.jsonl --model {model} --quiet', 1)
+                self.assertEqual(whole.splitlines()[0], minimal.splitlines()[0])
+
+    def test_an_optional_swap_is_not_said_to_write_another_value(self):
+        self.history(*OVERLAPPING_SWAPS)
+        self.expect('faultline check h.edn --json', 1, r'swap 4 by client 1 \(line 6\), which returned 1.*does not match here')
+
+    def test_a_violation_that_needs_no_capacity_or_size_is_found_without_a_search(self):
+        for model, insert, remove in ('fifo-queue --capacity 8', 'enqueue', 'dequeue'), ('stack', 'push', 'pop'):
+            for removed, code in ('1', 2), ('7', 1):
+                with self.subTest(model=model, removed=removed):
+                    self.history(call(insert, '1'), call('size', result='1'), call(remove, result=removed))
+                    self.sh(f'faultline check h.edn --model {model} --engine monitor', code)
 
     def test_a_swap_that_found_no_key_returned_nil(self):
         line = '{{"client":0,"call":{},"return":{},"input":{{"op":"{}","value":{}}},"output":{{"value":{},"found":{}}}}}\n'.format
