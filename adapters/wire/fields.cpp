@@ -34,16 +34,6 @@ constexpr std::array<std::string_view, field_count> usual_names{
     "committed commited iscommitted applied isapplied replicated persisted acks responses",
 };
 
-std::optional<std::int64_t> as_number(const Value& value) {
-  if (value.is_integer()) return value.as_integer();
-  if (!value.is_string()) return std::nullopt;
-  // The JSON of protobuf, and a query, have numbers as text.
-  const std::string_view text = value.as_text();
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
-  return error == std::errc{} && end == text.end() ? std::optional(number) : std::nullopt;
-}
-
 bool fits_field(Field field, const Value& value) {
   switch (field) {
     case Field::granted:
@@ -67,6 +57,15 @@ std::string plain_name(std::string_view name) {
     if (std::isalnum(c) != 0 || c >= 0x80) plain += static_cast<char>(std::tolower(c));
   }
   return plain;
+}
+
+std::optional<std::int64_t> as_number(const Value& value) {
+  if (value.is_integer()) return value.as_integer();
+  if (!value.is_string()) return std::nullopt;
+  const std::string_view text = value.as_text();
+  std::int64_t number = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
+  return error == std::errc{} && end == text.end() ? std::optional(number) : std::nullopt;
 }
 
 std::optional<std::int64_t> Member::number() const { return as_number(entry->second); }

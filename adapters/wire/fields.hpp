@@ -39,6 +39,8 @@ enum class Field : std::uint8_t {
 inline constexpr std::size_t field_count = static_cast<std::size_t>(Field::local_state) + 1;
 
 std::string plain_name(std::string_view name);
+// The JSON of protobuf, and a query, have numbers as text.
+std::optional<std::int64_t> as_number(const Value& value);
 
 // A number, a text or a flag in a message, with all that its name may mean.
 struct Member {

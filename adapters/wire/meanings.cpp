@@ -186,8 +186,8 @@ RaftMessage::Entry Meanings::read_entry(const Value& entry) {
   RaftMessage::Entry read;
   if (!entry.is_map()) return read;
   for (const auto& [key, value] : entry.as_map()) {
-    if (value.is_integer() && finder_.means(key, Field::entry_term)) {
-      read.term = value.as_integer();
+    if (const auto term = finder_.means(key, Field::entry_term) ? as_number(value) : std::nullopt) {
+      read.term = *term;
     } else if (!finder_.means(key, Field::local_state)) {
       read.digest += digest_of(value) * (key.hash() | 1U);
     }

@@ -162,6 +162,11 @@ TEST(Meanings, AnEntryIsTheSameAfterItWasStoredAndCommitted) {
   EXPECT_NE(digest(R"({"term":1,"key":"a","value":"b"})"), digest(R"({"term":1,"key":"b","value":"a"})"));
 }
 
+TEST(Meanings, TheTermOfAnEntryMayBeText) {
+  const auto append = Cluster().pass("n1", "n2", R"({"term":"3","prevIndex":"0","entries":[{"term":"2","n":1}]})");
+  EXPECT_EQ(append.entries.at(0).term, 2);
+}
+
 TEST(Meanings, TheReceiptOfATransportIsNoVote) {
   Cluster cluster;
   EXPECT_EQ(cluster.call("n1", "n2", "/vote", R"({"term":2})", R"({"ok":true})").kind, Kind::other);
