@@ -99,6 +99,8 @@ struct SuiteRetry {
   std::set<std::string> untested = {};  // the variants that had failed, and have no result now
   bool needs_enough = false;            // see campaign::FailedCases
   std::string whole_command = {};       // that plays all tests
+  // The variants without a result that were not chosen. This result may replace the only one that names them.
+  std::set<std::string> postponed = {};
 };
 
 struct SuiteReport {

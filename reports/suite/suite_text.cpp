@@ -67,6 +67,11 @@ Value failures_value(const SuiteReport& report) {
   return Value::list(std::move(failures));
 }
 
+Value postponed_value(const SuiteReport& report) {
+  const std::set<std::string> variants = report.retry.value_or(SuiteRetry()).postponed;
+  return Value::list({variants.begin(), variants.end()});
+}
+
 Value missing_faults_value(const SuiteReport& report) {
   std::vector<Value> faults;
   faults.reserve(report.missing_faults.size());
@@ -157,6 +162,7 @@ std::string render_suite_json(const SuiteReport& report) {
                              {"raft_situations", raft_situations_value(report.raft_situations)},
                              {"problems", Value::list(std::move(problems))},
                              {"failures", failures_value(report)},
+                             {"postponed", postponed_value(report)},
                              {"tests", Value::list(std::move(tests))},
                              {"findings", Value::list(std::move(found))}})) +
          "\n";

@@ -126,6 +126,7 @@ Result<campaign::PlayedSuite> plan_suite(const Settings& settings, campaign::Mat
     if (!chosen) return chosen.error();
     planned.is_retry = !chosen.value().is_whole;
     planned.needs_enough = chosen.value().needs_enough;
+    planned.postponed = chosen.value().postponed;
     planned.cases = std::move(chosen).value().cases;
   }
 

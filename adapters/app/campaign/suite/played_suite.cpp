@@ -118,6 +118,7 @@ reports::SuiteReport PlayedSuite::report(const std::string& directory) const {
   if (is_retry) {
     reports::SuiteRetry& retry = report.retry.emplace(retry_results(cases));
     retry.needs_enough = needs_enough;
+    retry.postponed = postponed;
     retry.whole_command = command + known_option;
   }
   report.is_interrupted = is_interrupted;
@@ -172,6 +173,7 @@ std::string to_json(const PlayedSuite& played) {
                                    {"named", played.are_tests_named},
                                    {"retry", played.is_retry},
                                    {"needs_enough", played.needs_enough},
+                                   {"postponed", list_of_strings(played.postponed)},
                                    {"baseline", baseline},
                                    {"accepted_tests", list_of_strings(played.accepted_tests)},
                                    {"warnings", list_of_strings(played.warnings)},
@@ -199,6 +201,7 @@ Result<PlayedSuite> played_suite_from(std::string_view json) {
                      .are_tests_named = stored.get("named") == Value(true),
                      .is_retry = stored.get("retry") == Value(true),
                      .needs_enough = stored.get("needs_enough") == Value(true),
+                     .postponed = strings_in<std::set<std::string>>(stored.get("postponed")),
                      .accepted_tests = strings_in<std::set<std::string>>(stored.get("accepted_tests")),
                      .warnings = strings_in<std::vector<std::string>>(stored.get("warnings")),
                      .cases = cases_from_value(stored.get("cases")),

@@ -15,8 +15,9 @@ struct PlayedSuite {
   Shard shard = {};
   std::uint64_t seed = 0;
   bool are_tests_named = false;
-  bool is_retry = false;      // --failed has chosen a part of the tests.
-  bool needs_enough = false;  // see FailedCases
+  bool is_retry = false;                 // --failed has chosen a part of the tests.
+  bool needs_enough = false;             // see FailedCases
+  std::set<std::string> postponed = {};  // see FailedCases
   std::optional<Baseline> baseline = {};
   std::set<std::string> accepted_tests = {};  // those that a [[known]] table in force names
   std::vector<std::string> warnings = {};

@@ -58,7 +58,7 @@ bool relies_on(const suite::Test& test, const SuiteCase& premise) {
 
 Problems::Problems(const SuiteCases& cases) : rules_(broken_rules_in(cases)) {
   const auto has_test = [&](const BrokenRule& rule) {
-    return std::ranges::count(cases, rule.test, &SuiteCase::test) > 0;
+    return std::ranges::any_of(cases, [&](const SuiteCase& one) { return one.test == rule.test && one.lack.empty(); });
   };
   const auto has_failed = [&](std::string_view test, const SuiteCase& victim) {
     return !test.empty() && std::ranges::any_of(cases, [&](const SuiteCase& one) {

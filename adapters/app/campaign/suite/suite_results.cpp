@@ -158,6 +158,8 @@ Fix fix_of(const SuiteCase& one, const Problems& problems) {
       if (one.passes + one.misses < one.wanted_passes) return Fix::untested;
       return problems.broken_rule_of(one.test) == nullptr ? Fix::confirmed : Fix::accepted;
     case SuiteState::known: return Fix::accepted;
+    // The harm had ended the play before that showed. No further try could give it a result.
+    case SuiteState::inapplicable: return one.seconds > 0 ? Fix::accepted : Fix::untested;
     default: break;
   }
   const FoundProblem* blocker = problems.blocker_of(one);

@@ -31,7 +31,7 @@ struct AuthorsLoop {
     FailedCases chosen = choose_failed_cases(enumerate_cases(choose_variants({}).value(), offer), results);
     last = {.cases = std::move(chosen.cases)};
     last.play_cases(system);
-    return store({.is_retry = !chosen.is_whole, .needs_enough = chosen.needs_enough});
+    return store({.is_retry = !chosen.is_whole, .needs_enough = chosen.needs_enough, .postponed = chosen.postponed});
   }
 
   int store(PlayedSuite played) {
@@ -138,6 +138,30 @@ TEST(Failed, AFailureThatIsNotReachedIsNoSuccessAndStaysAFailure) {
   loop.results.resize(1);  // With --out, it has replaced the first result.
   EXPECT_EQ(loop.play_failed(fakes::correct), 0);
   EXPECT_TRUE(loop.last.prints("The failure is gone"));
+}
+
+TEST(Failed, AFailureOfATestThatTurnsOutNotToApplyIsSettled) {
+  AuthorsLoop loop;
+  ASSERT_EQ(loop.play(failing({"retried-write"})), 1);
+  EXPECT_EQ(loop.play_failed(fakes::with(Behaviour::does_not_apply, {"retried-write"})), 0);
+  EXPECT_TRUE(loop.last.report.failures.empty());
+  EXPECT_FALSE(loop.last.prints("The failure is gone"));
+}
+
+TEST(Failed, WhatHadNoResultIsResumedAfterTheFixEvenIfEachResultReplacesTheLast) {
+  AuthorsLoop loop;
+  const auto& variants = suite::find_test("stale-tail").value()->variants;
+  loop.play([&](const ComposedEpisode& one) {
+    if (one.test == "figure-8" && !fakes::is_control(one)) return Behaviour::fails;
+    return one.test == "stale-tail" && one.variant == variants.at(1) ? Behaviour::misses : Behaviour::passes;
+  });
+  ASSERT_EQ(loop.play_failed(fakes::correct), 0);
+  ASSERT_EQ(loop.plays("stale-tail"), 0U);
+  loop.results.resize(1);
+  EXPECT_EQ(loop.play_failed(fakes::correct), 0);
+  EXPECT_FALSE(is_result_of_whole_suite(loop.results.front()));
+  ASSERT_EQ(loop.last.test("stale-tail").variants.size(), 1U);
+  EXPECT_EQ(loop.last.test("stale-tail").variants.front().name, variants.at(1));
 }
 
 TEST(SharedLack, OnlyALackOfSnapshotsRulesOutTheOtherTestsOfSnapshots) {

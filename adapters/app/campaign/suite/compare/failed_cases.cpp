@@ -26,6 +26,7 @@ struct LastResult {
   bool is_of_named_test = false;
 
   [[nodiscard]] bool is_failure() const { return !failed_with.empty(); }
+  [[nodiscard]] bool is_complete() const { return state == "passed" && !has_gap; }
 };
 
 using LastResults = std::map<std::string, LastResult>;  // by "figure-8:backlog-12"
@@ -68,6 +69,8 @@ LastResults variants_in(const Value& result) {
           .is_of_named_test = result.get("selection") == Value("named")};
     }
   }
+  for (const Value& name : items_in(result.get("postponed")))
+    variants.try_emplace(as_string(name), LastResult{"not-run"});
   add_failures(variants, result);
   return variants;
 }
@@ -163,9 +166,15 @@ FailedCases choose_failed_cases(SuiteCases cases, std::span<const Value> results
   for (SuiteCase& one : chosen) one.is_extra = passed_tests.contains(one.test) && last_of(one).state == "inapplicable";
   if (std::ranges::any_of(chosen, &LastResult::is_failure, last_of)) {
     mark_failures(chosen, last);
-    return {.cases = cases_after_failures(chosen, last, passed_tests)};
+    FailedCases failed{.cases = cases_after_failures(chosen, last, passed_tests)};
+    for (const SuiteCase& one : chosen) {
+      if (!last_of(one).is_complete() && last_of(one).state != "inapplicable")
+        failed.postponed.insert(variant_name(one));
+    }
+    for (const SuiteCase& one : failed.cases) failed.postponed.erase(variant_name(one));
+    return failed;
   }
-  std::erase_if(chosen, [&](const SuiteCase& one) { return last_of(one).state == "passed" && !last_of(one).has_gap; });
+  std::erase_if(chosen, [&](const SuiteCase& one) { return last_of(one).is_complete(); });
   const auto did_not_apply = [](const LastResult& result) { return result.state == "inapplicable"; };
   if (std::ranges::all_of(chosen, did_not_apply, last_of)) return {.cases = std::move(cases), .is_whole = true};
   return {.cases = std::move(chosen), .needs_enough = results.front().get("verdict") != Value("passed")};

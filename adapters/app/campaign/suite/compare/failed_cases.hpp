@@ -15,6 +15,7 @@ struct FailedCases {
   SuiteCases cases;
   bool is_whole = false;      // The results leave nothing open, so it has all cases.
   bool needs_enough = false;  // It resumes a suite that has tested too little, and so has to test enough itself.
+  std::set<std::string> postponed = {};  // see reports::SuiteRetry
 };
 
 // Whether this suite.json has all tests, so that older results say nothing more.
