@@ -150,8 +150,11 @@ class StressRun {
       if (has_overlap(*history)) ++overlapping_;
       scenarios.push_back(std::move(*history));
     } while (scenarios.size() < scenarios_per_batch && !is_over());
+    // A batch that the budget has cut short may not show what its answers mean.
+    if (scenarios.size() < scenarios_per_batch) std::ranges::move(last_batch_, std::back_inserter(scenarios));
+    last_batch_ = std::move(scenarios);
     is_checking_ = true;
-    const bool goes_on = check_batch(scenarios);
+    const bool goes_on = check_batch(last_batch_);
     is_checking_ = false;
     return goes_on;
   }
@@ -177,8 +180,7 @@ class StressRun {
       has_passed_ = true;
       unknown_ = unknown_outcomes(all);
     }
-    if (has_passed_) shown_.reset();
-    if (!has_passed_ && (!shown_ || all.size() > shown_->size())) shown_ = std::move(all);
+    shown_ = has_passed_ ? std::nullopt : std::optional(std::move(all));
     return true;
   }
 
@@ -229,6 +231,7 @@ class StressRun {
 
   // Thread 0 owns these until it has ended.
   std::size_t overlapping_ = 0;  // scenarios
+  std::vector<History> last_batch_;
   bool has_passed_ = false, has_violation_ = false;
   std::size_t shortest_violation_ = SIZE_MAX;  // operations of a scenario that is invalid by itself
   std::optional<History> shown_;               // the history that fails the test

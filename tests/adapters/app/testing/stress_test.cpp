@@ -3,7 +3,9 @@
 
 #include <future>
 #include <map>
+#include <set>
 #include <stdexcept>
+#include <thread>
 
 #include <faultline/gtest.hpp>
 
@@ -94,6 +96,22 @@ TEST_F(Stress, FailsIfNoCallsOverlap) {
   const auto outcome =
       run_stress_test("counter-with-total", new_total, {{"fetch_add", fetch_add}}, {.budget = 20ms, .threads = 1});
   EXPECT_FALSE(outcome.passed);
+  EXPECT_PRED_FORMAT2(IsSubstring, "No two calls overlapped", outcome.message);
+}
+
+TEST_F(Stress, TheLastScenarioNeedNotShowWhatItsAnswersMean) {
+  constexpr int batch = 128;
+  int made = 0;
+  const auto make = [&] {
+    if (++made == batch + 1) std::this_thread::sleep_for(500ms);
+    return std::set<int>();
+  };
+  const auto use = [&](std::set<int>& set, auto& client) {
+    for (int i = 0; i < 2; ++i) client.record("add", 5, [&] { return set.insert(5).second; });
+    const int removed = made > batch ? 6 : 5;
+    client.record("remove", removed, [&] { return set.erase(removed); });
+  };
+  const auto outcome = run_stress_test("set", make, {use}, {.budget = 500ms, .threads = 1});
   EXPECT_PRED_FORMAT2(IsSubstring, "No two calls overlapped", outcome.message);
 }
 
