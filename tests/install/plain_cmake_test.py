@@ -26,12 +26,12 @@ class PlainCMake(AsAUser):
     def listed_tests(self) -> list[str]:
         return re.findall(r'^ *Test +#\d+: (\S+)', self.sh('ctest --test-dir build --show-only'), re.M)
 
-    def test_the_default_is_one_optimised_faultline_with_the_default_tier_of_tests(self) -> None:
+    def test_the_default_is_what_gets_installed_optimised_with_the_default_tier_of_tests(self) -> None:
         calls = self.configure()
         self.assertEqual(self.levels(calls)[CHECKER], '-O2')
         self.assertNotIn('-O0', self.levels(calls).values())
         self.assertNotIn('-Werror', calls[CHECKER])
-        self.assertEqual(self.programs(), {'faultline', 'faultline-agent', 'raftd'})
+        self.assertEqual(self.programs(), {'faultline', 'faultline-check', 'faultline-agent', 'raftd'})
         tests = self.listed_tests()
         self.assertIn('cli.script.run_valid', tests)
         self.assertEqual([name for name in tests if name.startswith(('release.', 'lint.', 'subjects.'))], [])
