@@ -395,6 +395,7 @@ Kind mortal_kv() {
             for (const Value& one : before) {
               for (const Value& value : one_value(one.as_list()[0], done, false, {})) {
                 const bool kept = done.f == "get" || (done.f == "cas" && done.input.as_list()[0] != one.as_list()[0]);
+                if (kept && !done.known) continue;  // Without an effect or an answer, it shows no expiry.
                 next.push_back(kept ? one : Value::list({value, done.from + 3}));
               }
             }
