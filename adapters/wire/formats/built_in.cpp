@@ -2,6 +2,7 @@
 
 #include "gob.hpp"
 #include "grpc/grpc.hpp"
+#include "grpc/protobuf_frames.hpp"
 #include "http.hpp"
 #include "json.hpp"
 #include "libraries/libraries.hpp"
@@ -11,6 +12,7 @@ namespace {
 
 struct ClusterFacts {
   ProtoSchema schema;
+  Directions<const ProtoType*> envelopes = envelopes_in(schema);
   bool is_etcd = false;
 };
 
@@ -26,6 +28,7 @@ std::unique_ptr<Reader> reader_for(std::string_view bytes, ClusterFacts& cluster
   if (is(match_http2(bytes))) return new_grpc_reader(cluster.schema);
   if (is(match_start(bytes, "CONNECT /"))) return new_gob_tunnel_reader();
   if (is(match_start(bytes, "FLRAFT1\n"))) return new_raftd_reader();
+  if (is(match_protobuf_frames(bytes, cluster.envelopes))) return new_protobuf_frames_reader(cluster.envelopes);
   if (is(match_gob(bytes))) return new_gob_reader();
   if (is(match_json_frames(bytes))) return new_json_frames_reader();
   if (is(match_start(bytes, "\x16\x03"))) unreadable("the connection is encrypted with TLS");

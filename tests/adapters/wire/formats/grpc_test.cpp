@@ -81,6 +81,24 @@ TEST_F(ProtoFiles, CommentsOptionsAndWindowsTextAreSkipped) {
             R"({"message":""})");
 }
 
+TEST_F(ProtoFiles, MessagesBehindALengthAreReadByTheOnlyEnvelope) {
+  const auto read = [this](const std::string& envelopes, const Capture& capture) {
+    const std::string parts = "message Vote { uint64 term = 1; } message Append { uint64 term = 1; } ";
+    const auto formats = Formats::open({.protos = {write("api/a.proto", parts + envelopes)}}).value();
+    std::string whole = transcript(*formats->new_connection(), capture);
+    EXPECT_EQ(whole, transcript(*formats->new_connection(), capture, 1));
+    return whole;
+  };
+  const std::string one = "message Any { oneof of { Vote vote = 1; Append append = 2; } }";
+  const std::string reply = "message AnyReply { Vote grant = 1; Append ack = 2; }", payload = "\x12\x02\x08\x07";
+  for (const std::string& length : {"\0\0\0\4"s, "\4\0\0\0"s}) {
+    EXPECT_TRUE(has(read(one, {{true, length + payload}}), R"({"append":{"term":7}})"));
+    EXPECT_TRUE(has(read(one + reply, {{false, length + payload}}), R"({"ack":{"term":7}})"));
+  }
+  const std::string rival = "message Other { Vote a = 1; Append b = 2; }";
+  EXPECT_TRUE(has(read(one + rival, {{true, "\0\0\0\4"s + payload}}), "the format is unknown"));
+}
+
 TEST_F(ProtoFiles, ImportsAreFoundAndMayFormACycle) {
   write("api/b.proto", "package q; import 'a.proto'; message N { enum E { X = 0; } }");
   EXPECT_EQ(decoded("package p; import public 'api/b.proto'; import 'unused.proto'; message M { q.N.E a = 1; }"),
