@@ -50,6 +50,8 @@ func command(line string, reply chan string) {
 		settled = append(settled, func() { reply <- describe() })
 	case verb == "SNAPSHOT":
 		settled = append(settled, func() { compact(); reply <- "OK" })
+	case verb == "MEMBER":
+		reply <- lookUp("#" + strings.TrimPrefix(line, "MEMBER "))
 	case verb == "TRANSFER":
 		reply <- transfer()
 	case kinds[verb] == 0 || node.BasicStatus().Lead == 0 || len(conf.Voters) == 0:
@@ -158,9 +160,10 @@ func ask(address, line string) string {
 }
 
 // administer names the member by its id, so that a delayed command cannot hit the slot's next member.
+// It needs no majority to learn that id: a command with a stale one is refused, and can be repeated.
 func administer(address string, words []string) string {
 	if len(words) == 2 && (words[0] == "REMOVE" || words[0] == "PROMOTE") {
-		answer := ask(address, "GET #"+words[1])
+		answer := ask(address, "MEMBER "+words[1])
 		if member, ok := strings.CutPrefix(answer, "VALUE "); ok {
 			words = append(words, member)
 		} else if answer != "ABSENT" {
