@@ -185,6 +185,7 @@ void Meanings::read_append(RaftMessage& append, const FoundFields& fields) {
 RaftMessage::Entry Meanings::read_entry(const Value& entry) {
   RaftMessage::Entry read;
   if (!entry.is_map()) return read;
+  read.contents = entry;
   for (const auto& [key, value] : entry.as_map()) {
     if (const auto term = finder_.means(key, Field::entry_term) ? as_number(value) : std::nullopt) {
       read.term = *term;

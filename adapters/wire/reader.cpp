@@ -84,7 +84,7 @@ Result<std::shared_ptr<Reader>> Reader::open(ReaderOptions options) {
 Reader::Reader(ReaderOptions options, std::unique_ptr<Formats> formats)
     : options_(std::move(options)), formats_(std::move(formats)), meanings_(options_.settings.names) {
   for (const std::string& id : options_.settings.skipped_rules)
-    checker_.suspend(find_raft_rule(id)->rule, "[messages] skip lists it");
+    checker_.suspend(find_raft_rule(id)->rule, std::string(skipped_rule_reason));
 }
 
 Reader::Tap Reader::open_connection(const NodeName& from, const NodeName& to, std::uint16_t port) {

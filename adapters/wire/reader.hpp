@@ -17,6 +17,8 @@
 
 namespace faultline::wire {
 
+inline constexpr std::string_view skipped_rule_reason = "[messages] skip lists it";
+
 struct ReaderOptions {
   MessageSettings settings = {};
   std::filesystem::path directory = {};      // of the description
@@ -51,6 +53,7 @@ class Reader final : public live::MessageReader {
   // so it is empty if there is one.
   [[nodiscard]] std::optional<Duration> age_of_last_answer(const NodeName& node) const;
   [[nodiscard]] MessageSummary summary() const;
+  [[nodiscard]] RaftSituationTally situation_tally() const;
   // Whether an append with entries and its acknowledgement have been understood.
   [[nodiscard]] bool has_read_replication() const;
   // The keys of the fields whose values have not been those that Raft would send.

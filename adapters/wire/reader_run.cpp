@@ -129,6 +129,10 @@ std::vector<Event> Reader::take_notes(Instant now) {
     notes.push_back(violation_note(violation));
     violations_.insert_or_assign(signature_of(violation), violation);
   }
+  for (const raft_check::HandledSnapshot& one : situations_.take_snapshots()) {
+    const raft_check::Knowledge& known = checker_.known();
+    notes.push_back(snapshot_note({known.name(one.from), known.name(one.to), one.index, one.was_committed}));
+  }
   for (Event& note : notes) note.time = now;
   return notes;
 }
@@ -186,6 +190,11 @@ MessageSummary Reader::summary() const {
                                     : fmt::format("no term and type of Raft were recognised, as in {}; name them {}",
                                                   example, remedy);
   return summary;
+}
+
+RaftSituationTally Reader::situation_tally() const {
+  const std::lock_guard lock(mutex_);
+  return situations_.tally();
 }
 
 bool Reader::has_read_replication() const {

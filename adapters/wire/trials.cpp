@@ -216,8 +216,8 @@ void Confirmation::test_contents(const Sent& append) {
   std::int64_t index = append.message.position.value_or(LogPosition()).index;
   for (const RaftMessage::Entry& entry : append.message.entries) {
     const auto first = known_.entries.find({entry.term.value_or(0), ++index});
-    if (first == known_.entries.end() || first->second.second == append.arrow) continue;
-    const auto& [digest, earlier] = first->second;
+    if (first == known_.entries.end() || first->second.request == append.arrow) continue;
+    const auto& [digest, contents, earlier] = first->second;
     const bool is_same_process = earlier->from == append.arrow->from && earlier->first_boot == append.arrow->last_boot;
     const std::size_t by_commit = index <= append.request->commit ? 1 : 0;
     contents_.at(is_same_process ? by_commit : 2).add(digest == entry.digest);

@@ -240,6 +240,10 @@ void Knowledge::deliver_acknowledgement(const Sent& reply) {
   // What the follower has beyond this leader's requests need not match.
   std::int64_t index = std::min(reply.message.match.value_or(is_exact ? no_index : follower.sent), follower.sent);
   if (is_exact) raise_to(index, request.last.index);
+  if (reply.message.match > std::max(follower.sent, follower.claimed)) {
+    follower.claimed = reply.message.match.value_or(no_index);
+    follower.claim = reply.arrow;
+  }
   if (index <= follower.match) return;
   follower.match = index;
   follower.request = reply.pairing == Sent::Pairing::term ? nullptr : request.arrow;

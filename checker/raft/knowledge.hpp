@@ -116,6 +116,8 @@ struct TermKnowledge {
     std::int64_t sent = no_index;   // the highest index in a request that has reached it
     std::int64_t match = no_index;  // the highest that the leader may count
     Evidence request = {}, reply = {};
+    std::int64_t claimed = no_index;  // the highest that a reply has named beyond what had reached it
+    Evidence claim = {};
   };
   using RequestKey = std::tuple<NodeIndex, NodeIndex, RaftMessage::Kind>;
 
@@ -137,13 +139,20 @@ struct TermKnowledge {
   [[nodiscard]] std::int64_t acknowledged_by(std::size_t count) const;
 };
 
+// An entry as the first request that had it showed it.
+struct SeenEntry {
+  std::uint64_t digest = 0;
+  std::string contents;  // clipped; empty if the format has no text for it
+  Evidence request;
+};
+
 struct Knowledge {
   static constexpr std::size_t most_terms = 1024, most_entries = 8192, most_appends = 512;
 
   std::deque<NodeKnowledge> nodes;
   std::map<std::int64_t, TermKnowledge> terms;
   std::int64_t forgotten_term = std::numeric_limits<std::int64_t>::min();  // and all before it
-  std::map<LogPosition, std::pair<std::uint64_t, Evidence>> entries;       // the latest, with their digests
+  std::map<LogPosition, SeenEntry> entries;                                // the latest
   // The nodes that have asked or been asked for a vote. So a learner, or a node that has yet to join, does not count.
   std::set<NodeIndex> voters;
   // Once the members have changed: no configuration so far has had fewer voters. Any of them may still be in force.

@@ -120,7 +120,8 @@ void RuleChecker::delivered(const Sent& sent, Delivery delivery) {
   // The call that a reply names has ended with the process that made it.
   const bool ends_call = sent.message.is_reply && sent.request && sent.pairing == Sent::Pairing::exact;
   const bool has_caller_restarted = ends_call && sent.request->arrow->last_boot != boot_of(sent.arrow->to);
-  if (!delivery.has_receiver_closed && !has_caller_restarted) situations_.delivered(sent, delivery.time);
+  if (!delivery.has_receiver_closed && !has_caller_restarted)
+    situations_.delivered(sent, delivery.time, known_.nodes[sent.arrow->to].is_disk_failing);
   if (sent.request || sent.message.kind == RaftMessage::Kind::other) known_.learn_delivered(sent);
   if (sent.message.is_reply) consequences_.see_acknowledgement(known_);
 }

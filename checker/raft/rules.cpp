@@ -1,5 +1,8 @@
 #include "rules.hpp"
 
+#include <faultline/formats.hpp>
+#include <faultline/text.hpp>
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -13,6 +16,11 @@ std::string entry_words(LogPosition entry) { return fmt::format("entry {} of ter
 
 std::string log_words(LogPosition end) {
   return end.index <= 0 && end.term <= 0 ? "an empty log" : "a log that ends with " + entry_words(end);
+}
+
+std::string contents_of(const RaftMessage::Entry& entry) {
+  constexpr std::size_t most_shown = 200;
+  return entry.contents.is_null() ? "" : clip(to_json(entry.contents), most_shown);
 }
 
 // Checks one message. `node_` has sent it, and `request_` is the message itself or the one that it answers.
@@ -145,18 +153,21 @@ class MessageCheck {
       const LogPosition position{entry.term.value_or(0), ++index};
       // Each node may make the entries of the bootstrap itself.
       if (position.term <= 0 || index <= known_.initial) continue;
-      const auto [first, is_new] = known_.entries.try_emplace(position, entry.digest, sent_.arrow);
-      const auto& [digest, evidence] = first->second;
+      const auto [first, is_new] = known_.entries.try_emplace(position);
+      if (is_new) first->second = {entry.digest, contents_of(entry), sent_.arrow};
+      const auto& [digest, contents, evidence] = first->second;
       if (is_new || !book_.checks(one_entry) || digest == entry.digest) continue;
-      found_.push_back(
-          {.rule = one_entry,
-           .sentence = fmt::format("{} sent {} with other contents than {} had sent before.", node_.name,
-                                   entry_words(position), evidence->from == from_ ? "it" : known_.name(evidence->from)),
-           .remark = fmt::format("sends another entry {}", index),
-           .part = Part::entries,
-           .contradicted = evidence,
-           .marked = {index},
-           .is_damage = true});
+      const std::string both =
+          contents.empty() ? "" : fmt::format(" It was {}, and is {}.", contents, contents_of(entry));
+      found_.push_back({.rule = one_entry,
+                        .sentence = fmt::format("{} sent {} with other contents than {} had sent before.{}", node_.name,
+                                                entry_words(position),
+                                                evidence->from == from_ ? "it" : known_.name(evidence->from), both),
+                        .remark = fmt::format("sends another entry {}", index),
+                        .part = Part::entries,
+                        .contradicted = evidence,
+                        .marked = {index},
+                        .is_damage = true});
       return;
     }
   }
@@ -187,8 +198,22 @@ class MessageCheck {
       offence.remark = "commits an entry " + of_term;
     } else {
       offence.sentence += ". Acknowledged in that term: " + acknowledgements() + ".";
+      point_at_false_claim(offence, commit);
     }
     found_.push_back(std::move(offence));
+  }
+
+  // A leader may believe the index that a follower reports.
+  void point_at_false_claim(Offence& offence, std::int64_t commit) const {
+    for (const auto& [index, follower] : term_.followers) {
+      if (follower.claimed < commit || follower.sent >= commit) continue;
+      offence.sentence =
+          fmt::format("{} claimed to have the leader's entries up to {}, but had been sent them only up to {}. Then {}",
+                      known_.name(index), follower.claimed, follower.sent, offence.sentence);
+      offence.circumstance = false_claim_circumstance;
+      offence.context.push_back(follower.claim);
+      return;
+    }
   }
 
   [[nodiscard]] std::string acknowledgements() const {

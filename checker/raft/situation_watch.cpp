@@ -117,7 +117,7 @@ void SituationWatch::note_leader_request(Node& leader, NodeIndex follower, Insta
   leader.sends_until = now + std::clamp(2 * pause, shortest, longest);
 }
 
-void SituationWatch::delivered(const Sent& sent, Instant now) {
+void SituationWatch::delivered(const Sent& sent, Instant now, bool is_disk_failing) {
   constexpr std::size_t most_open = 64;
   if (!sent.model) return;
   const ModelMessage& message = *sent.model;
@@ -141,6 +141,9 @@ void SituationWatch::delivered(const Sent& sent, Instant now) {
     if (node.replies.size() < most_open) node.replies.push_back(std::move(arrival));
     return;
   }
+  // A correct node may exit at the error, and then no later message shows that it has handled the request.
+  if (is_disk_failing && message.kind == RaftMessage::Kind::vote && message.term > node.as_delivered.term)
+    count(SituationSet().set(RaftSituationId("vote-disk-fails").row));
   node.as_delivered.take_request(message, nullptr);
   node.requests.push_back(std::move(arrival));
   // The reply to the oldest will never be read, as when its caller has given up.
@@ -188,6 +191,10 @@ void SituationWatch::handle(Node& node, const Arrival& request, const ModelMessa
         is_status_current ? SituationSet() : met & situations_to_confirm_by_status(message, model);
     count(met & ~doubtful);
     if (doubtful.any()) node.unconfirmed = {node.unconfirmed.situations | doubtful, message.end, request.time};
+  }
+  if (message.kind == RaftMessage::Kind::snapshot && message.position && model.completes_snapshot(message)) {
+    std::erase_if(snapshots_, [&message](const HandledSnapshot& one) { return one.to == message.to; });
+    snapshots_.push_back({message.from, message.to, message.end, message.end < model.commit});
   }
   model.take_request(message, reply);
 }

@@ -11,11 +11,17 @@
 
 namespace faultline::raft_check {
 
+struct HandledSnapshot {
+  NodeIndex from = 0, to = 0;
+  std::int64_t index = no_index;
+  bool was_committed = false;  // Its receiver had committed later entries.
+};
+
 class SituationWatch {
  public:
   // The result is for delivered(). `boot` counts the sender's restarts. REQUIRES: the kind is not `other`.
   std::shared_ptr<const ModelMessage> read(const Sent& sent, const MessageHints& hints, std::size_t boot, Instant now);
-  void delivered(const Sent& sent, Instant now);
+  void delivered(const Sent& sent, Instant now, bool is_disk_failing);
   void restart(NodeIndex node, bool is_wiped);
 
   // A sample of the status probe, which alone shows that a node has compacted its log or silently stepped down.
@@ -25,8 +31,10 @@ class SituationWatch {
   void end_write(Process client);
 
   [[nodiscard]] RaftSituationCounts counts() const;
+  [[nodiscard]] const RaftSituationTally& tally() const { return counts_; }
   // Those that were met since the last call.
   SituationSet take_recent() { return std::exchange(recent_, {}); }
+  std::vector<HandledSnapshot> take_snapshots() { return std::exchange(snapshots_, {}); }
 
  private:
   // A message that was delivered, and that its receiver was not yet seen to handle.
@@ -72,8 +80,9 @@ class SituationWatch {
 
   std::deque<Node> nodes_;
   bool has_calls_ = false;  // The transport has named the request of some reply.
-  std::array<std::uint64_t, raft_situations.size()> counts_{};
+  RaftSituationTally counts_{};
   SituationSet recent_;
+  std::vector<HandledSnapshot> snapshots_;  // the latest of each node, since the last call
 };
 
 }  // namespace faultline::raft_check

@@ -5,14 +5,6 @@
 namespace faultline::raft_check {
 namespace {
 
-// An id that the table lacks does not compile.
-struct SituationId {
-  consteval SituationId(const char* id) {
-    while (raft_situations.at(row).id != id) ++row;
-  }
-  std::size_t row = 0;
-};
-
 class Recognition {
  public:
   Recognition(const ModelMessage& message, const NodeModel& node, Circumstances circumstances)
@@ -44,7 +36,7 @@ class Recognition {
   using Role = NodeModel::Role;
   using Fit = NodeModel::Fit;
 
-  void meet(SituationId id, bool holds) { met_[id.row] = holds; }
+  void meet(RaftSituationId id, bool holds) { met_[id.row] = holds; }
   [[nodiscard]] bool is_of_older_term() const { return message_.term < node_.term; }
   [[nodiscard]] bool is_of_same_term() const { return message_.term == node_.term; }
   [[nodiscard]] bool is_of_newer_term() const { return message_.term > node_.term; }
@@ -193,6 +185,8 @@ class Recognition {
     };
     meet("ack-overtaken", message_.end > 0 && message_.end < node_.match_of(message_.from));
     meet("ack-inherited-entries", message_.end > node_.commit_at_most && is_inherited(message_.end));
+    constexpr std::int64_t long_backlog = 20;
+    meet("ack-long-backlog", message_.end > node_.commit_at_most && is_inherited(node_.commit_at_most + long_backlog));
     if (!node_.has_uncommitted_change() || message_.end < log_.last_change()) return;
     meet("ack-change", log_.term_at(log_.last_change()) == node_.term);
     meet("ack-inherited-change", is_inherited(log_.last_change()));
@@ -223,7 +217,7 @@ SituationSet situations_to_confirm_by_status(const ModelMessage& message, const 
   SituationSet rows;
   // A node's own snapshot cannot be newer than its commit index.
   if (receiver.commit_at_most <= message.end) return rows;
-  return rows.set(SituationId("snapshot-again").row).set(SituationId("snapshot-applied").row);
+  return rows.set(RaftSituationId("snapshot-again").row).set(RaftSituationId("snapshot-applied").row);
 }
 
 }  // namespace faultline::raft_check

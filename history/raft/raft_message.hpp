@@ -5,6 +5,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <faultline/value.hpp>
 #include <optional>
 #include <string>
 #include <vector>
@@ -24,7 +25,11 @@ struct RaftMessage {
     std::optional<std::int64_t> term = {};
     std::uint64_t digest = 0;  // It is the same whichever node sends the entry, also after a restart.
     bool changes_members = false;
-    friend bool operator==(const Entry&, const Entry&) = default;
+    Value contents = {};  // for a report; null where a library's format is read
+    // The digest stands for the contents, whose spelling may differ.
+    friend bool operator==(const Entry& a, const Entry& b) {
+      return a.term == b.term && a.digest == b.digest && a.changes_members == b.changes_members;
+    }
   };
 
   Kind kind = Kind::other;  // A reply has that of its request.

@@ -143,6 +143,8 @@ std::string signature_of(const RuleViolation& violation) {
 
 std::string_view where_to_look(const RuleViolation& violation) {
   const RaftRuleInfo& rule = *find_raft_rule(violation.rule);
+  if (violation.circumstance == false_claim_circumstance)
+    return "Look at the index that a follower reports: it must be that of the request, and not the end of its own log.";
   // A node that has cut its log rightly votes for a shorter one.
   if (violation.circumstance.starts_with("late-") && rule.rule == RaftRule::up_to_date_vote)
     return info_of(RaftRule::entries_stay).advice;

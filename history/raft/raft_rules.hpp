@@ -45,6 +45,9 @@ const RaftRuleInfo& info_of(RaftRule rule);
 // Null if there is none.
 const RaftRuleInfo* find_raft_rule(std::string_view id);
 
+// Of a wrong commit: a follower has reported an index beyond what it was sent.
+inline constexpr std::string_view false_claim_circumstance = "false-claim";
+
 // "one-vote", or "one-vote, across a power loss".
 std::string signature_of(const RuleViolation& violation);
 // "Look at …". After an interruption it points to the storage, and not to the comparison. REQUIRES: its rule exists.

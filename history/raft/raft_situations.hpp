@@ -37,6 +37,7 @@ inline constexpr auto raft_situations = std::to_array<RaftSituation>({
     {"vote-shorter-newer-log", "A candidate's log is shorter than the voter's, but ends in a newer term."},
     {"vote-compacted-log", "A candidate is behind a voter that has compacted its whole log."},
     {"vote-during-change", "A candidate asks a voter whose log has an uncommitted member change."},
+    {"vote-disk-fails", "A candidate of a newer term asks a voter whose disk refuses writes."},
     {"pre-vote-at-leader", "A request for a pre-vote reaches a leader."},
     {"pre-vote-behind", "A node asks for a pre-vote, and its log is behind the voter's."},
     // Their replies.
@@ -72,6 +73,7 @@ inline constexpr auto raft_situations = std::to_array<RaftSituation>({
     {"ack-older-term", "An acknowledgement of an older term reaches a node that leads again."},
     {"ack-overtaken", "An acknowledgement arrives after one for later entries."},
     {"ack-inherited-entries", "A follower acknowledges uncommitted entries of an earlier term, and none of this one."},
+    {"ack-long-backlog", "A follower answers a new leader that has 20 or more uncommitted entries of earlier terms."},
     {"ack-change", "A follower acknowledges the leader's uncommitted member change."},
     {"ack-inherited-change", "A follower acknowledges an uncommitted member change of an earlier term."},
     {"refusal-newer-term", "A reply tells a leader of a newer term."},
@@ -101,6 +103,20 @@ inline constexpr auto raft_situations = std::to_array<RaftSituation>({
     {"installed-after-next", "The reply to a snapshot arrives after the leader has taken its next one."},
 });
 // clang-format on
+
+// A row of the table. An id that the table lacks does not compile.
+struct RaftSituationId {
+  consteval RaftSituationId(const char* id) {
+    while (raft_situations.at(row).id != id) ++row;
+  }
+  [[nodiscard]] const RaftSituation& situation() const { return raft_situations.at(row); }
+  bool operator==(const RaftSituationId&) const = default;
+
+  std::size_t row = 0;
+};
+
+// By row: how many messages have met the situation so far.
+using RaftSituationTally = std::array<std::uint64_t, raft_situations.size()>;
 
 // By id: how many messages have met the situation. One that was not met is absent.
 using RaftSituationCounts = std::map<std::string, std::uint64_t>;

@@ -205,6 +205,27 @@ MessageSummary stored_summary(const Value& fields) {
   return summary;
 }
 
+Event snapshot_note(const SentSnapshot& snapshot) {
+  return rule_note(
+      snapshot_note_name,
+      {{"from", snapshot.from}, {"to", snapshot.to}, {"index", snapshot.index}, {"committed", snapshot.was_committed}});
+}
+
+std::optional<SentSnapshot> last_snapshot_sent_to(std::string_view node, const History& history, Instant end) {
+  std::optional<SentSnapshot> last;
+  for (const EventIndex note : history.notes()) {
+    if (history.functions()[history.function(note)] != snapshot_note_name || history.time(note) > end) continue;
+    const Value fields = history.value(note);
+    if (stored_text(fields.get("to")) != node) continue;
+    last = {.from = stored_text(fields.get("from")),
+            .to = std::string(node),
+            .index = stored_number(fields.get("index")),
+            .was_committed = fields.get("committed") == Value(true),
+            .time = history.time(note)};
+  }
+  return last;
+}
+
 std::optional<MessageSummary> message_summary(const History& history) {
   for (const EventIndex note : history.notes()) {
     if (history.functions()[history.function(note)] == summary_note_name) return stored_summary(history.value(note));

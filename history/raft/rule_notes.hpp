@@ -2,6 +2,7 @@
 // Pure.
 //
 //   broken-rule     a RuleViolation. A later note with the same signature replaces it.
+//   snapshot-sent   a SentSnapshot, soon after its receiver has handled it
 //   messages-read   a MessageSummary, at the end of the run
 #pragma once
 
@@ -15,6 +16,7 @@
 namespace faultline {
 
 inline constexpr std::string_view violation_note_name = "broken-rule", summary_note_name = "messages-read";
+inline constexpr std::string_view snapshot_note_name = "snapshot-sent";
 
 struct MessageSummary {
   std::string format = {};        // of Raft's messages; empty if none was recognised
@@ -32,6 +34,16 @@ struct MessageSummary {
   // The rules that were never checked, by the reason.
   [[nodiscard]] std::map<std::string, std::vector<std::string>> untested() const;
 };
+
+struct SentSnapshot {
+  std::string from, to;
+  std::int64_t index = 0;
+  bool was_committed = false;  // Its receiver had committed later entries.
+  Instant time = {};           // of its note
+};
+
+Event snapshot_note(const SentSnapshot& snapshot);
+std::optional<SentSnapshot> last_snapshot_sent_to(std::string_view node, const History& history, Instant end);
 
 Event violation_note(const RuleViolation& violation);
 Event summary_note(const MessageSummary& summary);

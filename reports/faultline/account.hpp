@@ -40,6 +40,7 @@ struct FindingAccount {
   std::vector<Trial> trials = {};  // what it depends on
   std::vector<Clue> clues = {};
   std::vector<Message> messages = {};  // some of those before each drawn step, in the order in which they were sent
+  std::string past_of_outlier = {};    // sentences on the last restart and snapshot of the one node that differs
 
   [[nodiscard]] std::size_t first_drawn_step() const {
     constexpr std::size_t most_drawn = 12;

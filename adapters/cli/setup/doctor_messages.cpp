@@ -39,6 +39,14 @@ std::vector<systems::Finding> examine_messages(live::Target& target) {
              fmt::format("read as {}, but these fields do not behave as Raft's do: {}{}", summary.format,
                          join(doubted, ", "), examples),
              "correct these names, and add them to the description:\n" + summary.confirmation}};
+  std::vector<std::string> rules_off;
+  for (const auto& [rule, reason] : summary.suspended) {
+    if (reason != wire::skipped_rule_reason) rules_off.push_back(fmt::format("{} ({})", rule, escape_controls(reason)));
+  }
+  if (!rules_off.empty())
+    return {{degraded, "messages",
+             fmt::format("read as {}, but these rules are off: {}{}", summary.format, join(rules_off, ", "), examples),
+             remedy}};
   const char* const basis = summary.confirmation.empty() ? "" : ", with fields recognised by their names";
   return {{ok, "messages", "read as " + summary.format + basis + examples, {}}};
 }

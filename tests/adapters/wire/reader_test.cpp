@@ -407,5 +407,24 @@ TEST(Reader, ADeposedLeaderMayStillSendWhatItsSuccessorGaveIt) {
   }
 }
 
+TEST(WireReader, TwoEntriesAtOnePositionAreBothShown) {
+  Cluster cluster;
+  cluster.replicate(1);
+  cluster.call("n1", "n2", "/append", R"({"term":1,"prevIndex":5,"prevTerm":1,"commit":5,"entries":[{"term":1}]})",
+               R"({"term":1,"success":true})");
+  const std::string sentence = rule_violations(cluster.finish()).at(0).sentence;
+  EXPECT_TRUE(sentence.ends_with(R"(It was {"put":15,"term":1}, and is {"term":1}.)")) << sentence;
+}
+
+TEST(WireReader, ASnapshotThatComesTooLateIsNotedForItsReceiver) {
+  Cluster cluster;
+  cluster.replicate(1);
+  cluster.call("n1", "n3", "/snapshot", R"({"term":1,"lastIncludedIndex":2})", R"({"term":1})");
+  const History& history = cluster.finish();
+  const SentSnapshot sent = last_snapshot_sent_to("n3", history, Instant::max()).value_or(SentSnapshot());
+  EXPECT_EQ(std::tuple(sent.from, sent.index, sent.was_committed), std::tuple("n1", 2, true));
+  EXPECT_FALSE(last_snapshot_sent_to("n2", history, Instant::max()));
+}
+
 }  // namespace
 }  // namespace faultline::wire

@@ -1,6 +1,7 @@
 // Scripted messages: what looks wrong and is legal, how a violation is told, and the bounds on memory.
 #include <gtest/gtest.h>
 
+#include "history/raft/raft_rules.hpp"
 #include "tap.hpp"
 
 namespace faultline::raft_check::test {
@@ -345,6 +346,17 @@ TEST_F(RaftScript, TenTimesTheMessagesAndTermsLeaveTheKnowledgeBounded) {
   EXPECT_EQ(size_after(10 * enough_terms), full);
   EXPECT_EQ(causes(), Lines());
   EXPECT_TRUE(checker.summary().suspended.empty());
+}
+
+TEST_F(RaftScript, ACommitThatRestsOnAFalseClaimPointsAtTheFollower) {
+  replicate_two();
+  call(0, 1, append(1, {1, 2}, {}), {.accepts = true, .match = 4});
+  send(0, 2, append(1, {1, 2}, {1, 1}, 4));
+  const RuleViolation violation = final_violations(checker).at(0);
+  EXPECT_TRUE(violation.sentence.starts_with(
+      "n1 claimed to have the leader's entries up to 4, but had been sent them only up to 2. Then n0"))
+      << violation.sentence;
+  EXPECT_TRUE(where_to_look(violation).starts_with("Look at the index that a follower reports"));
 }
 
 }  // namespace

@@ -131,6 +131,8 @@ struct Exchanges : Exchange {
          replicate({1, 1, 1}, 3); compact(1, 2); ask(2, 1, vote(2, {1, 1}), refuses); show_compaction(1, 3);
          then(); ask(2, 1, vote(3, {1, 1}), refuses); }},
       {"vote-during-change", [this] { replicate({1, 1 + change}, 1); then(); ask(2, 1, vote(2, {1, 2})); }},
+      {"vote-disk-fails", [this] {
+         ask(0, 1, vote(1)); checker.set_disk_failing(1, true); ask(2, 1, vote(1), refuses); then(); deliver(send(2, 1, vote(2))); }},
       {"pre-vote-at-leader", [this] { elect(0, 1, 1); then(); ask(2, 0, pre_vote(2), refuses, 1); }},
       {"pre-vote-behind", [this] { replicate(); then(); ask(2, 1, pre_vote(2, {1, 3}), refuses, 1); }},
       {"grant-older-term", [this] { const Sent late = ask(0, 1, vote(1)); send(0, 2, vote(2)); then(); hand_over(late, 2); }},
@@ -175,6 +177,9 @@ struct Exchanges : Exchange {
          replicate(); const Sent late = ask(0, 1, append(1, {1, 4})); hand_over(ask(0, 1, append(1, {1, 4}, {1})), 1);
          then(); hand_over(late, 1); }},
       {"ack-inherited-entries", [this] { replicate(); lead_again(); then(); hand_over(ask(0, 1, append(2, {1, 4})), 2); }},
+      {"ack-long-backlog", [this] {
+         replicate(Terms(21, 1), 1); hand_over(ask(0, 1, append(1, {1, 1}, {1}, 1)), 1); send(0, 1, append(1, {1, 21}, {1}, 1));
+         lead_again(22); then(); hand_over(ask(0, 1, append(2, {1, 21}, {1, 2}, 1)), 2); }},
       {"ack-change", [this] { replicate(); then(); hand_over(ask(0, 1, append(1, {1, 4}, {1 + change})), 1); }},
       {"ack-inherited-change", [this] {
          replicate({1, 1 + change}); lead_again(2); then(); hand_over(ask(0, 1, append(2, {1, 2}, {2})), 2); }},

@@ -16,6 +16,7 @@
 #include "fault_steps.hpp"
 #include "history/base/phrases.hpp"
 #include "history/faults/leaders.hpp"
+#include "history/raft/rule_notes.hpp"
 #include "nemesis/episodes/situations.hpp"
 #include "nemesis/fields.hpp"
 #include "record/run_info.hpp"
@@ -40,6 +41,24 @@ std::string label_of_finding(const Finding& finding) {
   std::string words = finding.detector;
   std::ranges::replace(words, '-', ' ');
   return words;
+}
+
+// A node's data may have been damaged in an earlier test, whose steps the account leaves out.
+std::string past_of(const NodeName& node, const History& history, Instant end) {
+  std::vector<std::string> sentences;
+  if (const auto snapshot = last_snapshot_sent_to(node, history, end)) {
+    sentences.push_back(fmt::format("{} earlier, {} sent {} a snapshot up to entry {}{}.",
+                                    to_text(end - snapshot->time), snapshot->from, node, snapshot->index,
+                                    snapshot->was_committed ? ", when it had already committed later entries" : ""));
+  }
+  std::optional<Instant> restart;
+  for (const FaultRecord& fault : fault_records(history)) {
+    const bool has_killed = fault.kind == FaultKind::kill && fault.start.invoked_at <= end;
+    const auto victims = stored_fields::strings_in<Nodes>(fault.resolved.get("nodes"));
+    if (has_killed && std::ranges::count(victims, node) > 0) restart = fault.start.invoked_at;
+  }
+  if (restart) sentences.push_back(fmt::format("{} was last killed {} earlier.", node, to_text(end - *restart)));
+  return join(sentences, " ");
 }
 
 class AccountWriter {
@@ -75,6 +94,8 @@ class AccountWriter {
         {end_, key ? key->nodes : blamed, key ? key->label : label_of_finding(finding), std::move(sentence)});
     FindingAccount account{.steps = std::move(steps_), .episode = episode.text};
     if (test) account.clues = {test->about};
+    if (!finding.outlier.empty()) account.past_of_outlier = past_of(finding.outlier, history_, end_);
+    if (test && !account.past_of_outlier.empty()) account.clues.front().lines.push_back(account.past_of_outlier);
     return account;
   }
 
