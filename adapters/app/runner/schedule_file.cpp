@@ -27,6 +27,15 @@ std::string package_of(const Fault& fault) {
                                                                   : std::string(find_kind(fault.kind)->package);
 }
 
+// A schedule that changes the members may also name the node that joins, which follows n1, n2 and so on.
+Nodes with_joining_member(Nodes nodes, const Value& schedule) {
+  const auto unchecked = schedule_from_value(schedule, {});
+  const bool is_numbered = !nodes.empty() && nodes.back() == fmt::format("n{}", nodes.size());
+  if (is_numbered && unchecked && std::ranges::count(packages_of(unchecked.value()), "membership") > 0)
+    nodes.push_back(fmt::format("n{}", nodes.size() + 1));
+  return nodes;
+}
+
 }  // namespace
 
 Result<Schedule> read_schedule(const std::filesystem::path& file, const Nodes& nodes) {
@@ -34,7 +43,7 @@ Result<Schedule> read_schedule(const std::filesystem::path& file, const Nodes& n
   if (!bytes) return bytes.error();
   const auto value = parse_json(bytes.value());
   if (!value) return in_file(file.string(), value.error());
-  auto schedule = schedule_from_value(value.value(), nodes);
+  auto schedule = schedule_from_value(value.value(), with_joining_member(nodes, value.value()));
   if (!schedule)
     return Error::bad_input(fmt::format("{}: {}", file.string(), schedule.error().message), schedule.error().remedy);
   return schedule;

@@ -23,7 +23,9 @@ constexpr ReferenceRow schedule_fields[] = {
     {"A scheduled fault", "for", "The duration. Default: until the run heals all faults"},
     {"A scheduled fault", "fault", "Required: the fault"},
     {"A fault", "kind", "Required: one of the kinds below"},
-    {"A fault", "nodes", "The nodes that are hit, as in `[\"n1\"]`. Otherwise the parameter `target` chooses them"},
+    {"A fault", "nodes",
+     "The nodes that are hit, as in `[\"n1\"]`. Otherwise the parameter `target` chooses them. In a schedule with "
+     "`membership`, the node that joins may be named too: `n4` for three nodes"},
     {"A fault", "grudge", "For a partition: the nodes whose packets each node drops, as in `{\"n2\":[\"n1\"]}`"},
     {"A fault", "parameters", "An object with the parameters of its kind"},
     {"Trigger frame", "frame", "The name of a message between nodes, such as `AppendEntries`"},

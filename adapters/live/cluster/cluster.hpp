@@ -68,7 +68,8 @@ struct ClusterNode {
   [[nodiscard]] bool should_run() const { return standing == Standing::member || is_leaving || is_joining; }
   // REQUIRES: it does not run.
   [[nodiscard]] std::string why_idle() const {
-    return state() == State::paused ? "is paused" : "is down (" + daemon->end() + ")";
+    if (state() == State::paused) return "is paused";
+    return daemon->end().empty() ? "has not been started" : "is down (" + daemon->end() + ")";
   }
 };
 
