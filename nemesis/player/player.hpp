@@ -65,6 +65,7 @@ class Player {
   // For the tests of the Raft suite: a message has arrived at the gate, and what advance() has decided.
   void see_message(const suite::GatedMessage& message) { stage_.filter().add(message); }
   void see_undeliverable(std::uint64_t message) { stage_.filter().note_undeliverable(message); }
+  void see_situations(const RaftSituationTally& tally) { stage_.see_situations(tally); }
   suite::GateOrders take_gate_orders() { return stage_.take_orders(); }
 
   // The least time between two operations of the workload; nothing during a silence.
@@ -194,6 +195,7 @@ class Player {
   // An episode takes these steps without the gate. `next` follows, also if they were missed.
   void take_steps(const suite::Scenario& steps, const std::function<void(const suite::TestState&)>& next);
   void play_script();
+  void check_situation();
   [[nodiscard]] bool may_hide_damage() const;
   void read_each_node_as_leader();
   void undo_changes_of_test();

@@ -1,4 +1,6 @@
 // The episodes that are walks or tests of the Raft suite: a level cluster, their steps, and then the usual audits.
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "nemesis/stage/calibration.hpp"
@@ -172,11 +174,21 @@ void Player::play_script() {
     has_voter_ = state.has_voter;
     has_non_voter_ = state.has_learner && state.doubtful.empty();  // It makes way for a founder that returns.
     audit();
+    then(&Player::check_situation);
     if (may_hide_damage()) then(&Player::read_each_node_as_leader);
     // A node that may have been removed is not restarted. The others are, with the members that the test has left.
     if (state.doubtful.empty()) then(&Player::restart);
     then(&Player::undo_changes_of_test);
   });
+}
+
+// A message counts only once its receiver has shown that it has handled it, so this follows the audit.
+void Player::check_situation() {
+  TestResult& result = stage_.state().result;
+  if (result.reach != TestResult::Reach::reached || stage_.has_met_situation()) return;
+  const RaftSituation& missed = stage_.state().situations.front().situation();
+  result = {TestResult::Reach::missed, fmt::format("no message was seen to meet the situation {}", missed.id)};
+  notes_.push_back(test_result_note(result));
 }
 
 // A follower may refuse reads or pass them on, so without digests the audit has seen only the leader's state.

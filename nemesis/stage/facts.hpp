@@ -43,6 +43,7 @@ enum class Fact : std::uint8_t {
   each_call_struck,
   upgraded,
   clock_skewed,
+  join_disturbed,
 };
 
 inline std::string_view text_of(Fact fact) {
@@ -80,8 +81,9 @@ inline std::string_view text_of(Fact fact) {
       "a node crashed at each of its file calls in turn",
       "a node started with another version",
       "the clock was skewed for the nodes, except for any direct system call that reads it",
+      "the new member was still joining",
   });
-  static_assert(texts.size() == static_cast<std::size_t>(Fact::clock_skewed) + 1);
+  static_assert(texts.size() == static_cast<std::size_t>(Fact::join_disturbed) + 1);
   return texts.at(static_cast<std::size_t>(fact));
 }
 

@@ -96,6 +96,14 @@ void MessageFilter::pass_waiting(const Link& link) {
   }
 }
 
+bool MessageFilter::pass_oldest(const Link& link, MessageKind kind) {
+  const auto oldest = std::ranges::find_if(entries_, [&](const Entry& entry) {
+    return entry.fate == Fate::wait && link_of(entry.message) == link && seen_.is_of_kind(entry.message, kind);
+  });
+  if (oldest != entries_.end()) oldest->fate = Fate::pass;
+  return oldest != entries_.end();
+}
+
 std::size_t MessageFilter::lose_waiting() {
   return entries_.remove_if([this](const Entry& entry) {
     const Fate fate = entry.fate.value_or(fate_of(link_of(entry.message)));
@@ -105,12 +113,20 @@ std::size_t MessageFilter::lose_waiting() {
   });
 }
 
+void MessageFilter::deliver(Entry& entry) {
+  if (entry.fate != Fate::keep) return;
+  entry.fate = Fate::pass;
+  if (entry.message.connection != 0) delivering_.emplace(entry.message.connection, entry.message.from);
+}
+
 void MessageFilter::deliver() {
   unselect_all();
+  for (Entry& entry : entries_) deliver(entry);
+}
+
+void MessageFilter::deliver(const Link& link, MessageKind kind) {
   for (Entry& entry : entries_) {
-    if (entry.fate != Fate::keep) continue;
-    entry.fate = Fate::pass;
-    if (entry.message.connection != 0) delivering_.emplace(entry.message.connection, entry.message.from);
+    if (link_of(entry.message) == link && seen_.is_of_kind(entry.message, kind)) deliver(entry);
   }
 }
 
@@ -147,7 +163,8 @@ void MessageFilter::add(const GatedMessage& message) {
 
 void MessageFilter::note_undeliverable(std::uint64_t id) {
   for (Entry& entry : entries_) {
-    if (entry.message.id == id) entry.message.is_undeliverable = true;
+    Message& message = entry.message;
+    if (message.id == id && !message.closed_after) message.closed_after = now_ - message.arrived;
   }
 }
 

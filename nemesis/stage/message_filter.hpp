@@ -21,9 +21,10 @@ enum class Fate : std::uint8_t {
 };
 
 struct Message : GatedMessage {
-  bool answers = false;           // it is a reply; where those cannot be told, it closely follows a request
-  bool is_unseen = false;         // the rule looks at the sender, whose status did not come in time
-  bool is_undeliverable = false;  // its receiver has closed the connection meanwhile
+  bool answers = false;    // it is a reply; where those cannot be told, it closely follows a request
+  bool is_unseen = false;  // the rule looks at the sender, whose status did not come in time
+  // Its receiver has closed the connection so long after it was sent, so that it cannot be delivered.
+  std::optional<Duration> closed_after = {};
 };
 
 struct Rule {
@@ -63,11 +64,15 @@ class MessageFilter {
   void forget_seen() { seen_ = {}; }
 
   void pass_waiting(const Link& link);
+  // Returns whether such a message was waiting.
+  bool pass_oldest(const Link& link, MessageKind kind);
   // Loses the waiting messages at once, even if connections are spared. Returns their number.
   std::size_t lose_waiting();
   // The kept messages pass, and until end_delivery() so does the rest of what their connections carry that way.
   // This and lose_kept() end all selections.
   void deliver();
+  // The same for the kept messages of one kind, and all selections stay.
+  void deliver(const Link& link, MessageKind kind);
   void end_delivery() { delivering_.clear(); }
   void lose_kept();
   // The senders of the kept messages see their connections break, so that they send again on new ones.
@@ -99,6 +104,7 @@ class MessageFilter {
   std::optional<Fate> decide(Entry& entry, const IsSampled& is_sampled);
   [[nodiscard]] bool is_watched(const Link& link) const;
   void reconsider();
+  void deliver(Entry& entry);
   void pass(const Message& message);
 
   Duration election_time_{};

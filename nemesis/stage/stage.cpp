@@ -158,12 +158,22 @@ void Stage::doubt(std::string reason) {
 }
 
 void Stage::begin_decisive_step(Fact fact) {
-  if (state_.facts.empty()) parts_.notes.push_back(composed::test_phase_note(composed::TestPhase::decisive));
+  if (state_.facts.empty()) {
+    parts_.notes.push_back(composed::test_phase_note(composed::TestPhase::decisive));
+    state_.tally_at_decisive_step = tally_;
+  }
   state_.facts.try_emplace(fact, false);
 }
 
 void Stage::see(Fact fact) {
   if (state_.facts.contains(fact)) state_.facts[fact] = true;
+}
+
+bool Stage::has_met_situation() const {
+  const auto is_met = [this](RaftSituationId id) {
+    return tally_.at(id.row) > state_.tally_at_decisive_step.at(id.row);
+  };
+  return state_.situations.empty() || !calibration_.reads_messages || std::ranges::any_of(state_.situations, is_met);
 }
 
 void Stage::conclude_by_facts(bool is_control) {
@@ -188,8 +198,8 @@ void Stage::miss_or_stall(const Nodes& group, const std::string& step) {
   const auto is_impaired = [this](const NodeName& node) {
     return state_.absences.contains(node) || state_.doubtful.contains(node);
   };
-  const bool may_owe =
-      !state_.is_resumed && state_.strikes.empty() && (is_attempting_ || state_.member_changes.empty());
+  const bool knows_voters = state_.joining == 0 && (is_attempting_ || state_.member_changes.empty());
+  const bool may_owe = !state_.is_resumed && state_.strikes.empty() && knows_voters;
   // The audit judges a whole cluster.
   if (!may_owe || 2 * voting.size() <= all || voting.size() == all || std::ranges::any_of(group, is_impaired))
     return miss(step);

@@ -12,6 +12,7 @@
 #include "clock_promise.hpp"
 #include "episode_clients.hpp"
 #include "facts.hpp"
+#include "history/raft/raft_situations.hpp"
 #include "message_filter.hpp"
 #include "nemesis_calls.hpp"
 #include "notes.hpp"
@@ -67,6 +68,7 @@ struct TestState {
   std::map<NodeName, Id> strikes;           // the fault that waits for a file call of a node
   std::uint64_t swept_call = 0;             // the number of the call that a sweep strikes
   Id learner = 0;                           // the change that has added it
+  Id joining = 0;                           // the change that adds a voter, until a step has awaited it
   std::vector<Id> upgrades;                 // they end after the audit, which finishes the upgrade
   std::vector<std::pair<Id, Nodes>> skews;  // the faults that have made clocks wrong
   std::vector<std::uint64_t> large_keys;
@@ -82,12 +84,15 @@ struct TestState {
   std::int64_t transfer_term = 0;
   std::int64_t elected_term = 0;  // of the last election that a step has steered
   std::optional<FirstChange> first_change;
+  std::map<NodeName, std::int64_t> last_snapshots;  // a leader's commit index when it last reached its threshold
   bool has_failing_disk = false, has_reset_sender = false, withholds_entries = false;
   bool is_resumed = false;
   std::string lack;  // Not empty: why the test does not apply. It continues, since it may still show harm.
   std::vector<std::function<void()>> last_checks;  // They run after the last step, and may raise a doubt or end a lack.
-  std::map<Fact, bool> facts;             // of the decisive steps that have begun, and whether each was seen since
-  std::map<Fact, std::string> obstacles;  // why a fact was not seen, if a step knows
+  std::map<Fact, bool> facts;               // of the decisive steps that have begun, and whether each was seen since
+  std::map<Fact, std::string> obstacles;    // why a fact was not seen, if a step knows
+  std::vector<RaftSituationId> situations;  // One of them has to be met from the first decisive step on.
+  RaftSituationTally tally_at_decisive_step{};
   std::string doubt;
   composed::TestResult result;
 };
@@ -99,7 +104,9 @@ struct Calibration {
   bool are_heartbeats_appends = false;           // They were read, and name a position in the log.
   bool reads_messages = false;  // An append was seen with its entries, so steps can select messages by their kind.
   bool knows_reconnection = false;
-  std::string bypass;                      // Not empty: how it shows that the nodes talk past the gate.
+  std::int64_t snapshot_threshold = 0;  // the entries between two snapshots of a leader; 0 until a step has needed it
+  std::int64_t trailing_entries = 0;    // that its log keeps behind a snapshot, as far as its status shows
+  std::string bypass;                   // Not empty: how it shows that the nodes talk past the gate.
   std::optional<Duration> transfer_delay;  // from the request to the new term
   std::string transfer_failure;
   bool was_transfer_refused = false;
@@ -123,6 +130,9 @@ class Stage {
   // Opens the gate, and stops the faults except for member changes. The player awaits that.
   void end();
   GateOrders take_orders();
+  void see_situations(const RaftSituationTally& tally) { tally_ = tally; }
+  // Also true if the test aims at none, or if the messages are not read.
+  [[nodiscard]] bool has_met_situation() const;
 
   // --- for the steps ---
   MessageFilter& filter() { return filter_; }
@@ -146,6 +156,7 @@ class Stage {
   void rule_out(std::string reason, bool has_lease = false);
   // Within these steps a miss ends only them, and `next` then gets false.
   void attempt(const std::function<void()>& steps, const composed::Script::Outcome& next);
+  [[nodiscard]] bool is_attempting() const { return is_attempting_; }
   // From now on a miss ends the whole story again. Further steps could cure what has gone wrong, or add to it.
   void insist() { is_attempting_ = false; }
   void conclude(composed::TestResult result);
@@ -229,6 +240,7 @@ class Stage {
   Instant now_ = {};
   bool lacks_snapshots_ = false, sends_no_snapshots_ = false, is_attempting_ = false;
   Instant next_background_ = {};
+  RaftSituationTally tally_{};
   std::int64_t last_led_term_ = 0;
   std::map<NodeName, Instant> asked_;
   Nodes to_ask_;

@@ -15,9 +15,11 @@ struct Requests {
   Instant began = {}, last_round = {};
   int rounds = 0;
   std::pair<std::int64_t, std::int64_t> last_terms = {-1, -1};  // of the candidate and the voter
-  bool has_voter_timed_out = false, was_voter_free = false;
+  bool has_voter_timed_out = false, was_voter_free = false, has_pre_vote = false;
 
   void see(Stage& stage, const Message& request) {
+    has_pre_vote =
+        has_pre_vote || (request.meaning() != nullptr && request.meaning()->is_request(RaftMessage::Kind::pre_vote));
     const std::pair terms(stage.term(request.from), stage.term(request.to));
     const bool is_new_round = terms.first != last_terms.first || stage.now() - last_round > stage.elections(0.5);
     if (!is_new_round || !may_ask_for_vote(request) || stage.status(request.from).leads()) return;
@@ -83,7 +85,11 @@ std::shared_ptr<Election> hold_election(Stage& stage, const Nodes& group, const 
     const bool is_followed = stage.status(message.from).leads() && stage.term(message.to) <= stage.term(message.from);
     if (is_followed && !message.answers && message.from != favourite) return Fate::lose;
     const bool teaches_term = !stage.filter().sees_replies() && stage.term(message.from) > stage.term(favourite) + 1;
-    if (stage.now() < favoured_until && message.from != favourite && !teaches_term && is_rival_request(stage, message))
+    // A lost message takes its connection with it, and so perhaps a reply. One pre-vote is too few to begin a term.
+    const bool is_harmless = message.to == favourite && group.size() > 2 && message.meaning() != nullptr &&
+                             message.meaning()->is_request(RaftMessage::Kind::pre_vote);
+    if (stage.now() < favoured_until && message.from != favourite && !teaches_term && !is_harmless &&
+        is_rival_request(stage, message))
       return Fate::lose;
     election->unseen.erase(message.from);
     if (message.is_unseen) election->unseen.insert(message.from);
@@ -145,7 +151,7 @@ Node Scenario::await_leader(const Group& group) {
   return winner;
 }
 
-void Scenario::campaign(const Node& candidate, const Node& voter) {
+void Scenario::campaign(const Node& candidate, const Node& voter, bool needs_vote) {
   add([=](Stage& stage) {
     const auto requests = std::make_shared<Requests>(Requests{.began = stage.now()});
     const auto fate = [=, &stage](const Message& message) {
@@ -162,6 +168,8 @@ void Scenario::campaign(const Node& candidate, const Node& voter) {
     stage.let_react(*voter, stage.elections(0.1));
     stage.let_react(*candidate, stage.elections(0.05));
     stage.then([=, &stage] {
+      if (needs_vote && requests->has_pre_vote)
+        return stage.rule_out("a candidate needs a majority's pre-votes before it asks for a vote");
       if (requests->rounds == 0) return stage.miss(*candidate + " asked for no vote");
       if (has_won() || requests->was_voter_free) stage.see(Fact::vote_requested);
       const std::string outcome = has_won() ? fmt::format("wins term {}", stage.term(*candidate)) : "does not win";

@@ -105,13 +105,15 @@ void Scenario::race_reads(const Node& leader, const Group& readers) {
 }
 
 // A leader may refuse reads until its first commit, and serve them from then on while it is still applying its log.
-void Scenario::read_through_first_commit(const Node& leader, const Node& voter) {
+void Scenario::read_through_first_commit(const Node& leader, const Group& voters) {
   using Request = composed::ClientRequest;
   constexpr int readers = 3, served_reads = 12, most_reads = 2000;
   needs_.basics.insert(Basic::reads);
   need_clients(leader, readers + 1);
   add([=](Stage& stage) {
-    stage.tell(fmt::format("{} can talk to {}, and is sent one read after the other.", *leader, *voter));
+    Nodes group = names_of(voters);
+    stage.tell(fmt::format("{} can talk to {}, and is sent one read after the other.", *leader, listed(group)));
+    group.push_back(*leader);
     const auto reads = std::make_shared<composed::Receipt>();
     const auto keep_sending = [=, &stage, key = stage.state().keys.back()] {
       const int missing = stage.clients().has_sent_all() && reads->sent < most_reads ? readers - reads->waiting : 0;
@@ -120,7 +122,7 @@ void Scenario::read_through_first_commit(const Node& leader, const Node& voter) 
       return reads->acknowledged >= served_reads;
     };
     stage.await(keep_sending, stage.elections(0.03));
-    stage.then([=, &stage] { stage.connect_only({*leader, *voter}); });
+    stage.then([=, &stage] { stage.connect_only(group); });
     // A leader that writes no entry of its own has nothing to commit until it is sent one.
     stage.await(keep_sending, stage.elections(1), [=, &stage](bool are_served) {
       if (!are_served) stage.send_writes(*leader, 1, Request::Effort::if_free);

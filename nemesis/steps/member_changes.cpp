@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "change_requests.hpp"
 #include "nemesis/stage/stage.hpp"
@@ -11,14 +12,9 @@ namespace faultline::suite {
 namespace {
 
 // After a refusal nobody knows the members, so no further step is taken.
-void change_spare(Stage& stage, const char* parameter, bool votes, const char* verb) {
+void await_spare(Stage& stage, Stage::Id request, bool votes, const char* verb) {
   const NodeName& spare = stage.setting().spare;
-  std::vector<Value::Entry> parameters{{"change", "grow"}};
-  if (parameter != nullptr) parameters.emplace_back(parameter, true);
-  const Stage::Id request = stage.state().member_changes.emplace_back(
-      stage.nemesis().start(composed::fault_on({}, "membership", std::move(parameters))));
   stage.insist();
-  stage.state().has_learner = false;
   stage.await_fault(request);
   stage.then([=, &stage] {
     if (!stage.nemesis().has_succeeded(request))
@@ -30,6 +26,18 @@ void change_spare(Stage& stage, const char* parameter, bool votes, const char* v
     stage.tell(fmt::format("{} {}.", spare, verb));
     if (votes && !stage.setting().episode.test.empty()) stage.sleep(stage.setting().calm_before_change);
   });
+}
+
+Stage::Id request_spare(Stage& stage, const char* parameter) {
+  std::vector<Value::Entry> parameters{{"change", "grow"}};
+  if (parameter != nullptr) parameters.emplace_back(parameter, true);
+  stage.state().has_learner = false;
+  return stage.state().member_changes.emplace_back(
+      stage.nemesis().start(composed::fault_on({}, "membership", std::move(parameters))));
+}
+
+void change_spare(Stage& stage, const char* parameter, bool votes, const char* verb) {
+  await_spare(stage, request_spare(stage, parameter), votes, verb);
 }
 
 }  // namespace
@@ -96,6 +104,58 @@ Node Scenario::add_voter() { return add_member(true); }
 Node Scenario::add_learner() {
   needs_.learner = true;
   return add_member(false);
+}
+
+Node Scenario::begin_join(const Node& leader, std::optional<int> messages) {
+  needs_.groups.insert("membership");
+  needs_.spare = true;
+  Node member;
+  add([=](Stage& stage) {
+    *member = stage.setting().spare;
+    if (!stage.setting().is_spare_free || stage.state().has_learner) stage.miss("no spare node is left");
+  });
+  const auto request = [&] {
+    add([=](Stage& stage) {
+      const Stage::Id joining = stage.state().joining = request_spare(stage, nullptr);
+      stage.tell(*member + " begins to join.");
+      const auto is_over = [=, &stage] { return stage.nemesis().is_settled(joining); };
+      stage.await([=, &stage] { return !stage.is_down(*member) || is_over(); }, Duration::max());
+      stage.then([=, &stage] {
+        if (!is_over() || stage.nemesis().has_succeeded(joining)) return stage.await_start(*member);
+        await_spare(stage, std::exchange(stage.state().joining, 0), true, "");
+      });
+    });
+  };
+  const auto by_count = [&] { hold_after(messages.value_or(2), {leader, member, request}); };
+  if (messages) by_count();
+  if (!messages) if_readable([&] { hold_first_acknowledgement({leader, member, request}); }, by_count);
+  return member;
+}
+
+bool Scenario::disturb_join(const Node& leader) {
+  if (!decisive(Fact::join_disturbed)) return false;
+  add([=](Stage& stage) {
+    const bool is_behind = stage.sees_positions() && stage.commit(stage.setting().spare) < stage.commit(*leader);
+    if (is_behind || !stage.nemesis().is_settled(stage.state().joining)) stage.see(Fact::join_disturbed);
+  });
+  return true;
+}
+
+void Scenario::end_join() {
+  add([](Stage& stage) {
+    if (stage.state().joining == 0) return;
+    Scenario steps;
+    Nodes nodes = stage.setting().nodes;
+    nodes.push_back(stage.setting().spare);
+    for (const Node& node : group_of(nodes)) {
+      steps.end_strike(node);
+      steps.start(node);
+    }
+    steps.talk_all();
+    steps.add_steps_to(stage);
+    stage.then(
+        [&stage] { await_spare(stage, std::exchange(stage.state().joining, 0), true, "has joined with a vote"); });
+  });
 }
 
 void Scenario::promote(const Node& leader) {

@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "history/raft/raft_situations.hpp"
+
 namespace faultline::suite {
 
 // What other tests cannot do without. Each has a test of its own, whose failure blocks them.
@@ -20,6 +22,9 @@ inline constexpr std::string_view reads_depend_on_clock =
     "reads depend on the clock: a deposed leader with a slow clock served a stale read, as a lease may "
     R"((old-leader-read shows whether it needs the skew); to test that, set max-clock-drift or read-lease = "none")";
 
+inline constexpr const char* no_snapshot =
+    "the leader's status and files showed no snapshot; lower its threshold, and add `snapshot` to the status";
+
 // What a variant needs of a system, beside the role and the term of each node.
 struct Needs {
   std::size_t nodes = 3;              // exactly so many
@@ -27,6 +32,8 @@ struct Needs {
   bool commit_index = false;          // in the status; an applied index will do
   bool snapshot = false;              // by ComposedEpisode::compaction, or else by its number of writes
   bool compaction = false;            // an action that makes one node take a snapshot
+  bool threshold_will_do = false;     // Without that action, the story writes up to the node's threshold.
+  bool avoids_action = false;         // The story is played without that action, which may hide a bug.
   bool spare = false;                 // a further node
   bool learner = false;               // a member is added without a vote
   bool working_transfer = false;      // It is tried once before the test.
@@ -43,6 +50,8 @@ struct Needs {
   std::size_t leader_requests = 0, follower_requests = 0;
   std::set<Basic> basics = {};
   std::vector<std::string_view> facts = {};  // The variant is reached only if these are seen.
+  // Where the messages are read, it is reached only if one of these is met. The first stands for all.
+  std::vector<RaftSituationId> situations = {};
 };
 
 }  // namespace faultline::suite

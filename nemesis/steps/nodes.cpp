@@ -132,8 +132,9 @@ void Scenario::restart_all(bool cuts_power) {
   });
 }
 
-void Scenario::age(const Node& node) {
-  if (has("compact")) compact(node);
+void Scenario::age(const Node& node, const std::optional<Node>& leader) {
+  if (has("compact") && leader) compact_or_write(node, *leader);
+  if (has("compact") && !leader) compact(node);
   if (has("restart")) restart(node);
   if (has("power")) {
     cut_power(node);

@@ -225,6 +225,15 @@ void Scenario::expect_no_acknowledgement() {
   });
 }
 
+void Scenario::await_acknowledgement(const Node& leader) {
+  add([=](Stage& stage) {
+    const auto offer = stage.state().waiting_clients;
+    stage.await([offer] { return offer->waiting == 0; }, stage.patience(2));
+    stage.require([offer] { return offer->acknowledged > 0; }, {}, *leader + " did not acknowledge its last write");
+    stage.then([=, &stage] { stage.tell(*leader + " acknowledges its last write."); });
+  });
+}
+
 void Scenario::hang_up() {
   add([](Stage& stage) { stage.clients().hang_up(); });
 }

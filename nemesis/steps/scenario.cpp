@@ -24,6 +24,7 @@ Scenario::Scenario(std::string_view variant)
   unused_.erase("plain");
   is_control_ = has(control_word);
   if (has(watched_files_word)) needs_.groups.insert("disk");
+  needs_.avoids_action = has("threshold");
 }
 
 bool Scenario::has(std::string_view word) {
@@ -49,6 +50,39 @@ bool Scenario::decisive(Fact fact) {
   if (std::ranges::count(needs_.facts, text_of(fact)) == 0) needs_.facts.push_back(text_of(fact));
   add([fact](Stage& stage) { stage.begin_decisive_step(fact); });
   return !is_control_;
+}
+
+void Scenario::aim_at(std::initializer_list<RaftSituationId> situations) {
+  needs_.situations = situations;
+  if (!is_control_) add([all = needs_.situations](Stage& stage) { stage.state().situations = all; });
+}
+
+void Scenario::unless_taken(const std::function<void()>& first, const std::function<void()>& second) {
+  const std::vector<Step> attempt = take_steps_of(first);
+  add([attempt, repeat = take_steps_of(second)](Stage& stage) {
+    if (stage.is_attempting()) return take(attempt, stage);  // Attempts do not nest, and each step of a walk is one.
+    stage.attempt([=, &stage] { take(attempt, stage); },
+                  [=, &stage](bool was_taken) {
+                    if (!was_taken) take(repeat, stage);
+                  });
+  });
+}
+
+void Scenario::try_twice(const std::function<void()>& first, const std::function<void()>& second) {
+  unless_taken(first, [&] {
+    lose_kept();
+    hang_up();
+    for (const Node& node : nodes_) start(node);
+    settle();
+    add([nodes = nodes_](Stage& stage) {
+      const auto part = std::ranges::find(nodes, stage.leader_of(names_of(nodes)), &Node::operator*);
+      if (part == nodes.end()) return stage.miss("the leader changed before the second try");
+      std::swap(*nodes.front(), **part);
+      stage.state().last_snapshots.clear();
+      stage.state().doubt.clear();
+    });
+    second();
+  });
 }
 
 std::vector<Scenario::Step> Scenario::take_steps_of(const std::function<void()>& steps) {

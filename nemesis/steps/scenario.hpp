@@ -57,6 +57,12 @@ class Scenario {
   // The steps that follow put the rule to the test. The variant is reached only if one of them sees the fact, and
   // earlier harm is not this rule's. Returns false in a control, for which the script leaves those steps out.
   bool decisive(Fact fact);
+  // Where the messages are read, the variant is reached only if one of them meets one of these from that step on.
+  void aim_at(std::initializer_list<RaftSituationId> situations);
+  // The second steps are played if the first miss, on the cluster as those have left it.
+  void unless_taken(const std::function<void()>& first, const std::function<void()>& second);
+  // The same, but they begin on a level cluster, whose leader has changed parts with the first node of cluster().
+  void try_twice(const std::function<void()>& first, const std::function<void()>& second);
   // The steps are played only if that decisive fact has not been seen before the first of them.
   void unless_seen(Fact fact, const std::function<void()>& steps);
   // The script needs no measurement that would disturb the cluster before it.
@@ -123,6 +129,8 @@ class Scenario {
   void keep_message(std::optional<MessageKind> kind, int nth, const Exchange& exchange);
   // Lets n messages pass, and then holds both directions.
   void hold_after(int messages, const Exchange& exchange);
+  // The same from the reply on by which the follower accepts entries or a snapshot. REQUIRES: the messages are read.
+  void hold_first_acknowledgement(const Exchange& exchange);
   // Keeps the messages that the senders have waiting or send next, and holds the later ones.
   void keep_next(const Group& senders, const Node& receiver);
   // The two commit writes while a message between them is kept. If its sender waits for it, that side is reset.
@@ -149,16 +157,23 @@ class Scenario {
   // It rules the variant out unless the messages are read, which the other steps here need.
   void require_readable_messages();
   void if_readable(const std::function<void()>& steps, const std::function<void()>& otherwise);
-  // These three last through other steps, whatever the links do: until unselect(), talk_all(), or until the kept
+  // On a stream, a node sends without waiting for a reply, and a held message holds up all that follow it.
+  void if_streams(const std::function<void()>& steps, const std::function<void()>& otherwise);
+  // These four last through other steps, whatever the links do: until unselect(), talk_all(), or until the kept
   // messages arrive or are lost.
   void hold_every(const Messages& messages);
   void keep_every(const Messages& messages);
+  void lose_every(const Messages& messages);
   void pass_every(const Messages& messages);
   // The held ones and the later ones get the fate of their link. The kept ones stay kept.
   void unselect(const Messages& messages);
-  // These three rule the variant out if they wait in vain under an undisturbed leader.
+  // The oldest of the held ones arrives. A leader that has waited for that reply then sends all that it has.
+  void pass_oldest(const Messages& messages);
+  // The kept ones arrive, with what follows them on their connections. Other kept messages stay kept.
+  void release_every(const Messages& messages);
   void await_kept(const Messages& messages);
-  // The follower gets so many entries beyond the leader's commit index of the last offer.
+  // The follower gets so many entries beyond the leader's commit index of the last offer. It rules the variant out if
+  // an undisturbed leader sends fewer, since that is its limit for entries without a reply.
   // REQUIRES: messages between the two are selected.
   void await_offered(const Node& follower, const Node& leader, int count);
   // The node knows that so many of those are committed.
@@ -180,7 +195,8 @@ class Scenario {
   // The links stay as they are. Returns the group's new leader.
   Node await_leader(const Group& group);
   // For a while only the candidate's requests and their answers arrive. It may win or lose.
-  void campaign(const Node& candidate, const Node& voter);
+  // With `needs_vote`, a request for a pre-vote rules the variant out, since this voter alone is too few to pass it.
+  void campaign(const Node& candidate, const Node& voter, bool needs_vote = false);
   // The node is cut off. Waits briefly for its request for a vote, the only message that shows where its log ends.
   void await_lone_candidate(const Node& node);
   // Both are candidates in one term, and their requests to the voter are held. The two may swap their parts, so that
@@ -188,6 +204,10 @@ class Scenario {
   void await_rivals(const Node& first, const Node& second, const Node& voter);
   // The candidate's held request and its answer pass. Other held messages stay held.
   void win_vote(const Node& candidate, const Node& voter, int messages_as_leader);
+  // The same without any message as a leader, but the candidate may lose.
+  void try_to_win_vote(const Node& candidate, const Node& voter);
+  // The steps follow only if a step has seen a candidate win. Their decisive facts count only then.
+  void if_elected(const std::function<void()>& steps);
   // The candidate asks for the term that another node has just won with this voter.
   // Nothing can teach it that term first.
   void request_second_vote(const Node& candidate, const Node& voter, bool has_pre_vote = false);
@@ -227,6 +247,8 @@ class Scenario {
   void while_clients_wait(const Node& deposed, const std::function<void()>& steps);
   // The test does not pass if the last offer has been acknowledged, even if no harm follows.
   void expect_no_acknowledgement();
+  // Waits until the last offer is acknowledged.
+  void await_acknowledgement(const Node& leader);
   // What a deposed leader tells its waiting clients is another rule's matter. carry_on() implies this.
   void hang_up();
   // As offer(), for a node that may no longer lead.
@@ -294,8 +316,8 @@ class Scenario {
   void load(double elections, bool reads = false);
   // Concurrent writes and reads of one key. Each reader is also asked as soon as the writes are acknowledged.
   void race_reads(const Node& leader, const Group& readers);
-  // The new leader may talk to the voter, and is sent one read after the other until it has served several.
-  void read_through_first_commit(const Node& leader, const Node& voter);
+  // The new leader may talk to the voters, and is sent one read after the other until it has served several.
+  void read_through_first_commit(const Node& leader, const Group& voters);
   // Each node is sent a read of the last acknowledged write.
   void read_everywhere();
   // These clients work during the steps that follow, until stop_clients(). Whoever claims to lead gets the writes.
@@ -324,8 +346,22 @@ class Scenario {
   void unless_sent_snapshot(const Node& follower, const std::function<void()>& steps);
   // The test is not reached if the follower was sent a snapshot so far. REQUIRES: a step has watched its messages.
   void expect_no_snapshot(const Node& follower);
+  // The steps end with a snapshot of this node kept. It rules the variant out if the node has made that one anew,
+  // although its status shows no compaction since the first step.
+  void keep_stored_snapshot(const Node& sender, const std::function<void()>& steps);
   // As await_catch_up(). The steps follow only if the messages show that the follower was sent a snapshot.
   void await_catch_up_by_entries(const Node& follower, const Node& leader, const std::function<void()>& otherwise);
+
+  // --- thresholds.cpp: snapshots that come by themselves ---
+  void if_snapshot_action(const std::function<void()>& steps, const std::function<void()>& otherwise);
+  // As compact(). Without an action the leader writes until it has taken a snapshot, and the node follows it.
+  void compact_or_write(const Node& node, const Node& leader);
+  // Writes until the leader's next snapshot is due after so many further entries.
+  void approach_snapshot(const Node& leader, int entries);
+  // The steps get the number of further entries, at least `least`, after which the leader is to drop the first of them:
+  // by try_compact() if there is an action, and otherwise by itself. They are recorded when that number is known.
+  void with_entries_until_snapshot(const Node& leader, int least,
+                                   const std::function<void(Scenario&, int entries)>& steps);
 
   // --- slow_snapshots.cpp ---
   // The follower begins a snapshot of its own, and waits at the first such call on its file: write, fsync or rename.
@@ -347,7 +383,8 @@ class Scenario {
   void restart(const Node& node);
   void restart_all(bool cuts_power);
   // What a node knows must outlast the words `compact`, `restart` and `power` of the variant.
-  void age(const Node& node);
+  // If a leader is given, it can commit, so compact_or_write() will do.
+  void age(const Node& node, const std::optional<Node>& leader = {});
   // This is a decisive step: while the steps last, the node's writes fail, to all files or to one of `[hunt] files`.
   void fail_disk(const Node& node, const std::function<void()>& steps, bool fails_all_files = true);
   // Each of their file calls takes so long, until the test ends.
@@ -415,6 +452,13 @@ class Scenario {
   // The spare node joins, and catches up.
   Node add_voter();
   Node add_learner();
+  // The spare node begins to join as a voter. It gets so many messages of its catch-up, and the rest is held.
+  // Without a number, it gets to store its first entries or a snapshot.
+  Node begin_join(const Node& leader, std::optional<int> messages);
+  // This is a decisive step, which the faults follow. Returns false in a control.
+  bool disturb_join(const Node& leader);
+  // If a member is joining, it runs and all links work, until it has its vote.
+  void end_join();
   // The learner gets its vote, and need not hear of it.
   void promote(const Node& leader);
 

@@ -9,9 +9,6 @@
 namespace faultline::suite {
 namespace {
 
-constexpr const char* no_snapshot =
-    "the leader's status and files showed no snapshot; lower its threshold, and add `snapshot` to the status";
-
 // The leader's state before the writes that are to end in a snapshot.
 struct BeforeSnapshot {
   std::int64_t commit = 0;
@@ -252,6 +249,21 @@ void Scenario::expect_no_snapshot(const Node& follower) {
   add([=](Stage& stage) {
     if (stage.filter().seen().snapshots_to(*follower) > 0)
       stage.doubt(*follower + " was sent a snapshot instead of the entries");
+  });
+}
+
+void Scenario::keep_stored_snapshot(const Node& sender, const std::function<void()>& steps) {
+  add([=, keeping = take_steps_of(steps)](Stage& stage) {
+    const NodeStatus before = stage.status(*sender);
+    take(keeping, stage);
+    stage.then([=, &stage] {
+      const auto is_newer = [&before](const Message& kept) {
+        return kept.meaning() != nullptr && before.commit && kept.meaning()->last_index() > *before.commit;
+      };
+      const bool has_compacted = !before.snapshot || stage.status(*sender).snapshot != before.snapshot;
+      if (!has_compacted && std::ranges::any_of(stage.filter().kept(), is_newer))
+        stage.rule_out("a leader makes a new snapshot whenever it sends one");
+    });
   });
 }
 

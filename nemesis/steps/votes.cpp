@@ -37,6 +37,20 @@ void doubt_if_elected(Stage& stage, const NodeName& candidate, std::int64_t term
   stage.doubt(fmt::format("{} won term {} with a vote that must not count, but no harm showed", candidate, term));
 }
 
+// The candidate's held request and its answer pass, and so do so many of its messages as the leader. Returns whether
+// that has happened.
+Stage::Condition pass_vote(Stage& stage, const NodeName& candidate, const NodeName& voter, int messages_as_leader) {
+  const auto sent = std::make_shared<int>(0);
+  const auto has_won = [=, &stage, term = stage.term(candidate)] { return stage.leads_term(candidate, term); };
+  const auto fate = [=](const Message& message) {
+    if (message.from != candidate || !has_won()) return Fate::pass;
+    return ++*sent <= messages_as_leader ? Fate::pass : Fate::wait;
+  };
+  stage.connect({candidate, voter});
+  stage.filter().set_rule({fate, true});
+  return [=] { return has_won() && *sent >= messages_as_leader; };
+}
+
 }  // namespace
 
 // A request without a higher term is a pre-vote, or too old. Those of both pass together, which keeps the two in step.
@@ -47,10 +61,19 @@ void Scenario::await_rivals(const Node& first, const Node& second, const Node& v
     stage.connect({*second, *voter});
     const auto taught = std::make_shared<std::pair<NodeName, std::int64_t>>();
     const auto earlier = std::make_shared<NodeName>();
+    const auto last_requests = std::make_shared<std::map<NodeName, Instant>>();
+    // A candidate may wait only briefly for its answer, so at first two requests have to come close together.
+    const auto are_fresh = [=, &stage, choosy_until = stage.now() + stage.elections(6)] {
+      const Instant older = std::min((*last_requests)[*first], (*last_requests)[*second]);
+      return stage.now() - older < stage.elections(0.25) || stage.now() > choosy_until;
+    };
     const auto fate = [=, &stage](const Message& message) {
       if (*taught == std::pair(message.to, stage.term(message.to))) return Fate::lose;
       if (message.from == *voter) return is_rival_request(stage, message) ? Fate::lose : Fate::pass;
-      return message.is_reply ? Fate::pass : Fate::wait;
+      if (message.is_reply) return Fate::pass;
+      Instant& last = (*last_requests)[message.from];
+      last = std::max(last, message.arrived);
+      return Fate::wait;
     };
     stage.filter().set_rule({fate, true});
     const auto are_rivals = [=, &stage] {
@@ -65,7 +88,8 @@ void Scenario::await_rivals(const Node& first, const Node& second, const Node& v
         if (is_far_ahead) *taught = {node, stage.term(node)};
         if (is_far_ahead || stage.term(node) <= used_term) filter.pass_waiting({node, *voter});
       }
-      return stage.term(*first) == stage.term(*second) && stage.term(*first) > used_term;
+      const bool is_same_term = stage.term(*first) == stage.term(*second) && stage.term(*first) > used_term;
+      return is_same_term && (!filter.sees_replies() || are_fresh());
     };
     const std::string both = listed({*first, *second});
     stage.require(are_rivals, stage.patience(16), both + " were not candidates in one term");
@@ -81,15 +105,7 @@ void Scenario::await_rivals(const Node& first, const Node& second, const Node& v
 void Scenario::win_vote(const Node& candidate, const Node& voter, int messages_as_leader) {
   add([=](Stage& stage) {
     const std::int64_t term = stage.term(*candidate);
-    const auto sent = std::make_shared<int>(0);
-    const auto has_won = [=, &stage] { return stage.status(*candidate).leads() && stage.term(*candidate) == term; };
-    const auto fate = [=](const Message& message) {
-      if (message.from != *candidate || !has_won()) return Fate::pass;
-      return ++*sent <= messages_as_leader ? Fate::pass : Fate::wait;
-    };
-    stage.connect({*candidate, *voter});
-    stage.filter().set_rule({fate, true});
-    stage.require([=] { return has_won() && *sent >= messages_as_leader; }, stage.elections(1),
+    stage.require(pass_vote(stage, *candidate, *voter, messages_as_leader), stage.elections(1),
                   fmt::format("{} did not win term {}", *candidate, term));
     stage.then([=, &stage] {
       stage.filter().freeze();
@@ -99,6 +115,27 @@ void Scenario::win_vote(const Node& candidate, const Node& voter, int messages_a
       if (messages_as_leader > 0) stage.let_react(*voter);
     });
   });
+}
+
+void Scenario::try_to_win_vote(const Node& candidate, const Node& voter) {
+  add([=](Stage& stage) {
+    const std::int64_t term = stage.term(*candidate);
+    if (stage.term(*voter) >= term) return stage.miss(fmt::format("{} was in term {} already", *voter, term));
+    stage.await(pass_vote(stage, *candidate, *voter, 0), stage.elections(0.5), [=, &stage](bool has_won) {
+      stage.filter().freeze();
+      if (!has_won) return stage.tell(fmt::format("{} asks {} for its vote, and does not win.", *candidate, *voter));
+      stage.state().elected_term = term;
+      stage.tell(fmt::format("{} wins term {} with {}.", *candidate, term, *voter), stage.as_leader(*candidate));
+    });
+  });
+}
+
+void Scenario::if_elected(const std::function<void()>& steps) {
+  const std::vector<std::string_view> certain_facts = needs_.facts;
+  add([optional = take_steps_of(steps)](Stage& stage) {
+    if (stage.state().elected_term > 0) take(optional, stage);
+  });
+  needs_.facts = certain_facts;
 }
 
 Node Scenario::keep_vote(const Node& a, const Node& b, bool is_pre_vote) {

@@ -133,7 +133,7 @@ constexpr auto all_step_kinds = std::to_array<StepKind>({
     {"outgrow", "the others drop the entries that NODE lacks", [](Scenario& t, Cast& c) { t.outgrow(commit_without(t, c), c.node); }, leaves_out},
     {"snapshot", "NODE takes a snapshot", [](Scenario& t, Cast& c) { t.request_snapshot(c.node); }, runs},
     {"rejoin", "NODE returns and catches up", rejoin, follows},
-    {"settle", "all nodes run and catch up", settle_all},
+    {"settle", "all nodes run and catch up", settle_all, knows_voters},
 
     {"kill", "NODE is killed", [](Scenario& t, Cast& c) { t.kill(c.node); }, runs},
     {"cut-power", "NODE loses power", [](Scenario& t, Cast& c) { t.cut_power(c.node); }, runs},
@@ -155,15 +155,17 @@ constexpr auto all_step_kinds = std::to_array<StepKind>({
 
     {"transfer", "the leader is asked to hand over", [](Scenario& t, Cast& c) { t.transfer(c.leader); t.wait(0.1); }, runs | has_peers},
     {"transfer-to", "the leadership is passed on toward NODE", [](Scenario& t, Cast& c) { t.transfer_until(c.node, c.leader, c.peers, 4); }, follows | has_quorum},
-    {"add-voter", "a voter joins", [](Scenario& t, Cast& c) { admit_spare(t, c, true); }, has_quorum | lacks_spare},
-    {"add-learner", "a learner joins", [](Scenario& t, Cast& c) { admit_spare(t, c, false); }, has_quorum | lacks_spare},
-    {"promote", "the learner is promoted", [](Scenario& t, Cast& c) { t.promote(c.leader); t.wait(0.4); }, has_quorum | lacks_spare},
-    {"remove", "the leader is asked to remove NODE", [](Scenario& t, Cast& c) { t.request_removal(c.node, c.leader); t.wait(0.3); }, runs | leaves_out},
+    {"add-voter", "a voter joins", [](Scenario& t, Cast& c) { admit_spare(t, c, true); }, has_quorum | lacks_spare | knows_voters},
+    {"begin-join", "a voter begins to join, and gets N messages", [](Scenario& t, Cast& c) { t.connect_spare(c.leader); t.begin_join(c.leader, c.number); }, has_quorum | lacks_spare | knows_voters},
+    {"end-join", "the new voter catches up", [](Scenario& t, Cast&) { t.end_join(); }, is_joining},
+    {"add-learner", "a learner joins", [](Scenario& t, Cast& c) { admit_spare(t, c, false); }, has_quorum | lacks_spare | knows_voters},
+    {"promote", "the learner is promoted", [](Scenario& t, Cast& c) { t.promote(c.leader); t.wait(0.4); }, has_quorum | lacks_spare | knows_voters},
+    {"remove", "the leader is asked to remove NODE", [](Scenario& t, Cast& c) { t.request_removal(c.node, c.leader); t.wait(0.3); }, runs | leaves_out | knows_voters},
 
     {"script", "the test takes N steps", [](Scenario&, Cast&) {}},
     {"script-rest", "the test is played to its end", [](Scenario&, Cast&) {}},
-    {"progress-without", "a bare majority without NODE must make progress", progress_without, leaves_out},
-    {"each-leads", "each node leads and is read", each_leads},
+    {"progress-without", "a bare majority without NODE must make progress", progress_without, leaves_out | knows_voters},
+    {"each-leads", "each node leads and is read", each_leads, knows_voters},
 });
 
 std::string with_arguments(const StepKind& kind, std::string_view node, const std::string& number) {

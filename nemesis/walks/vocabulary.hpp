@@ -15,7 +15,7 @@ enum class Role : std::uint8_t {
   leader,   // the node that has won the latest election, even if it has stepped down
   partner,  // the follower that has been in the majority for longest
   other,    // the follower that was last left out or deposed
-  spare,    // the node that has joined
+  spare,    // the node that has joined, or is joining
 };
 
 // The nodes when a step begins.
@@ -37,9 +37,11 @@ struct StepKind {
     runs = 1,     // Its node runs, and is not being removed.
     follows = 2,  // Its node is not the leader.
     has_peers = 4,
-    leaves_out = 8,   // The others are a majority. Afterwards its node has the role `other`.
-    has_quorum = 16,  // The leader reaches a majority, and no strike or removal is under way.
-    lacks_spare = 32  // The spare node has no vote, and has not been asked for.
+    leaves_out = 8,     // The others are a majority. Afterwards its node has the role `other`.
+    has_quorum = 16,    // The leader reaches a majority, and no strike or removal is under way.
+    lacks_spare = 32,   // The spare node has no vote, and has not been asked for.
+    is_joining = 64,    // The spare node has begun to join, and no step has awaited its vote.
+    knows_voters = 128  // This one always holds: a member that is joining gets its vote first.
   };
   std::string_view name;
   std::string_view text;  // NODE and N stand for its arguments

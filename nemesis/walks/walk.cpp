@@ -16,6 +16,12 @@ class Walker : public std::enable_shared_from_this<Walker> {
   Walker(Scenario script, Stage& stage) : stage_(stage), script_(std::move(script)), order_(stage.setting().nodes) {}
 
   void take(WalkStep step, std::size_t number) {
+    if (state().joining != 0 && (step.kind->conditions & StepKind::knows_voters) != 0) {
+      Scenario joining;
+      joining.end_join();
+      joining.add_steps_to(stage_);
+      return stage_.then([=, self = shared_from_this()] { self->take(step, number); });
+    }
     follow_leader();
     if (step.kind->plays_script()) return continue_script(step, number);
     NodeName node = in_role(step.role);
@@ -74,9 +80,10 @@ class Walker : public std::enable_shared_from_this<Walker> {
     if (node != order_.front()) move(node, order_.size());
   }
 
-  // Empty if the spare node has not joined.
+  // Empty if the spare node has not begun to join.
   [[nodiscard]] NodeName in_role(Role role) const {
-    if (role == Role::spare) return state().has_voter || state().has_learner ? stage_.setting().spare : NodeName();
+    const bool has_spare = state().has_voter || state().has_learner || state().joining != 0;
+    if (role == Role::spare) return has_spare ? stage_.setting().spare : NodeName();
     if (role == Role::other || order_.size() == 1) return order_.back();
     return order_[role == Role::leader ? 0 : 1];
   }
@@ -99,7 +106,7 @@ class Walker : public std::enable_shared_from_this<Walker> {
            holds(StepKind::has_peers, order_.size() > 1) &&
            holds(StepKind::leaves_out, 2 * staying_without(node).size() > order_.size()) &&
            holds(StepKind::has_quorum, is_calm && 2 * stage_.connected_to(leader).size() > order_.size()) &&
-           holds(StepKind::lacks_spare, !state().has_voter);
+           holds(StepKind::lacks_spare, !state().has_voter) && holds(StepKind::is_joining, state().joining != 0);
   }
 
   [[nodiscard]] Cast cast_for(const NodeName& node, int number) const {
@@ -176,6 +183,7 @@ void play_walk(const ComposedEpisode& episode, Stage& stage) {
   stage.then([&stage] {
     Scenario ending;
     for (const auto& [node, strike] : stage.state().strikes) ending.end_strike(Node(node));
+    ending.end_join();
     ending.add_steps_to(stage);
   });
   stage.then([&stage] {

@@ -51,7 +51,8 @@ std::string variant_state_text(const SuiteReport& report, const SuiteTest& test,
   if (!variant.blocked_by.empty()) return "not tested: it waits for the fix of " + blocker_name(report, variant);
   if (variant.state == SuiteState::inapplicable) return "does not apply: " + spoken(variant.detail);
   if (variant.state != SuiteState::passed) return "not tested: " + spoken(variant.why_untested());
-  const bool has_major_pass = test.state() <= SuiteState::passed && !test.leading_variant().is_minor;
+  const bool has_major_pass =
+      (test.state() <= SuiteState::passed && !test.leading_variant().is_minor) || test.lacks_only_situation();
   if (variant.is_minor && !has_major_pass) return std::string(passed_in_corner);
   return variant.detail.empty() ? "" : "passed, but was " + spoken(variant.detail);
 }
@@ -87,7 +88,7 @@ std::vector<MarkedLine> untested_lines(const SuiteReport& report) {
       continue;
     }
     std::string reason =
-        test.state() == SuiteState::blocked ? blocker_name(report, variant) : spoken(variant.why_untested());
+        test.state() == SuiteState::blocked ? blocker_name(report, variant) : spoken(test.why_untested());
     // The caveats have the cause and the remedy.
     if (test.state() == SuiteState::missing_fault) reason = "this machine cannot inject their faults";
     by_reason[{test.state(), reason}].emplace_back(test.name);
@@ -130,6 +131,7 @@ std::vector<std::string> explanation_lines(const SuiteReport& report, const Suit
   } else if (const SuiteTest* test = report.test_of(problem)) {
     lines.push_back(rule_line(test->title, test->source, test->advice));
   }
+  if (!problem.why_unexplained.empty()) lines.push_back(spoken(problem.account.past_of_outlier));
   lines.insert(lines.end(), {problem.why_unexplained, problem.why_new});
   std::erase(lines, "");
   return lines;

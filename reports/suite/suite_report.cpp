@@ -27,6 +27,26 @@ std::ptrdiff_t variants_with_lack_of(const SuiteVariant& variant, const SuiteTes
   return std::ranges::count(test.variants, variant.detail, &SuiteVariant::detail);
 }
 
+const SuiteVariant& first_by_state(const SuiteTest& test) {
+  return *std::ranges::min_element(test.variants, {}, [&test](const SuiteVariant& variant) {
+    return std::tuple(variant.is_minor && variant.state >= SuiteState::passed, variant.state,
+                      -variants_with_lack_of(variant, test));
+  });
+}
+
+// The rule needs the situation of each major variant. Null unless the test would pass but for one of them.
+const SuiteVariant* variant_with_unmet_situation(const SuiteTest& test) {
+  if (first_by_state(test).state != SuiteState::passed) return nullptr;
+  for (const SuiteVariant& variant : test.variants) {
+    if (variant.is_minor || variant.situation == nullptr || variant.state != SuiteState::not_reached) continue;
+    const auto has_met_it = [&variant](const SuiteVariant& other) {
+      return other.situation == variant.situation && other.state == SuiteState::passed;
+    };
+    if (std::ranges::none_of(test.variants, has_met_it)) return &variant;
+  }
+  return nullptr;
+}
+
 // " (2 in part)"; empty if each test that passed is complete.
 std::string in_part_text(const SuiteReport& report) {
   const auto is_partial = [](const SuiteTest& test) {
@@ -119,10 +139,17 @@ std::string SuiteProblem::evidence() const {
 }
 
 const SuiteVariant& SuiteTest::leading_variant() const {
-  return *std::ranges::min_element(variants, {}, [this](const SuiteVariant& variant) {
-    return std::tuple(variant.is_minor && variant.state >= SuiteState::passed, variant.state,
-                      -variants_with_lack_of(variant, *this));
-  });
+  const SuiteVariant* unmet = variant_with_unmet_situation(*this);
+  return unmet != nullptr ? *unmet : first_by_state(*this);
+}
+
+bool SuiteTest::lacks_only_situation() const { return variant_with_unmet_situation(*this) != nullptr; }
+
+std::string SuiteTest::why_untested() const {
+  if (!lacks_only_situation()) return leading_variant().why_untested();
+  const RaftSituation& situation = *leading_variant().situation;
+  return fmt::format("it missed the situation {}: {}", situation.id,
+                     situation.sentence.substr(0, situation.sentence.size() - 1));
 }
 
 SuiteState SuiteTest::state() const {
@@ -134,7 +161,7 @@ std::string SuiteTest::note() const {
   if (state() <= SuiteState::known)
     return fmt::format("{}:{}{}", name, leading_variant().name, state() == SuiteState::known ? ", known" : "");
   if (state() == SuiteState::passed) return is_complete() ? "" : "in part";
-  return fmt::format("{}: {}", words_of(state()).text, spoken(leading_variant().why_untested()));
+  return fmt::format("{}: {}", words_of(state()).text, spoken(why_untested()));
 }
 
 bool SuiteTest::is_complete() const {
@@ -209,7 +236,10 @@ std::string SuiteReport::problems_text() const {
 
 std::string SuiteReport::why_undecided() const {
   using enum SuiteState;
-  const std::size_t reached = count(passed) + count(known) + count(failed);
+  const std::size_t with_result = count(passed) + count(known) + count(failed);
+  // A missed situation costs a test its tick, but alone does not leave the whole suite undecided.
+  const std::size_t reached =
+      with_result + static_cast<std::size_t>(std::ranges::count_if(tests, &SuiteTest::lacks_only_situation));
   if (missing_shards > 0) return counted(missing_shards, "shard is", "shards are") + " missing";
   if (retry && !retry->untested.empty()) return untested_failures_text(*retry);
   // The tests that --failed plays are the hardest to reach, so their share says nothing about the whole suite.
@@ -221,7 +251,8 @@ std::string SuiteReport::why_undecided() const {
   if (std::string lost = lost_results_text(*this); !lost.empty()) return lost;
   if (count(undecided) > 0) return fmt::format("the runs of {} have no verdict", counted(count(undecided), "test"));
   if (!needs_enough) return {};
-  if (are_tests_named && reached < tests.size()) return "a test that --test names was not tested, or does not apply";
+  if (are_tests_named && with_result < tests.size())
+    return "a test that --test names was not tested, or does not apply";
   if (2 * count(blocked) > playable)
     return fmt::format("{} of the {} tests that apply wait for the fix of a finding", count(blocked), applying());
   if (const std::size_t needed = (3 * (playable - count(blocked)) + 3) / 4; reached < needed)

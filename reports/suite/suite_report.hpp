@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "drop_reason.hpp"
+#include "history/raft/raft_situations.hpp"
 
 namespace faultline::reports {
 
@@ -39,8 +40,9 @@ struct SuiteVariant {
   std::vector<std::string_view> facts = {};  // that were seen if it has passed
   bool is_minor = false;                     // see suite::Test
   DropReason why_dropped = {};
-  bool has_shown_blocker = false;  // The problem that blocks it was found in its own test.
-  std::string missing_fault = {};  // the fault group, in that state
+  bool has_shown_blocker = false;            // The problem that blocks it was found in its own test.
+  std::string missing_fault = {};            // the fault group, in that state
+  const RaftSituation* situation = nullptr;  // that it aims at
 
   // "n1 did not win", "the budget ran out". REQUIRES: it has neither passed nor failed.
   [[nodiscard]] std::string why_untested() const;
@@ -79,6 +81,10 @@ struct SuiteTest {
   // The first of the variants that give the test its state. If none applies, it has the most general reason.
   [[nodiscard]] const SuiteVariant& leading_variant() const;
   [[nodiscard]] SuiteState state() const;  // never `harmed`
+  // Some major variants have passed, but not one of those that aim at some situation, although they were played.
+  [[nodiscard]] bool lacks_only_situation() const;
+  // That situation, or else the reason of the leading variant. REQUIRES: it has neither passed nor failed.
+  [[nodiscard]] std::string why_untested() const;
   // What stands beside its title: "in part", "not tested: n1 did not win", or the variant that failed. It is empty
   // for a test that has passed in full.
   [[nodiscard]] std::string note() const;

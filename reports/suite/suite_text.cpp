@@ -52,6 +52,7 @@ Value test_value(const SuiteReport& report, const SuiteTest& test) {
   if (const SuiteProblem* problem = report.problem_of(test))
     fields.emplace_back("failure", problem_value(report, *problem));
   if (test.state() == SuiteState::blocked) fields.emplace_back("blocked_by", test.leading_variant().blocked_by);
+  if (test.lacks_only_situation()) fields.emplace_back("missed_situation", test.leading_variant().situation->id);
   if (test.state() == SuiteState::passed) fields.emplace_back("complete", test.is_complete());
   return Value::map(std::move(fields));
 }

@@ -25,6 +25,14 @@ class Walks(Rows):
         self.assertIn('can talk freely', self.read('runs/latest/history.jsonl'))
         self.assertEqual(json.loads(self.read('runs/latest/verdict.json'))['findings'], [])
 
+    def test_a_member_can_be_restarted_and_lose_its_leader_while_it_joins(self):
+        self.walk('begin-join:1+restart:spare+drop+restart:leader+wait:2+progress-without:leader', '', 0)
+        self.assertRegex(self.read('runs/latest/history.jsonl'), r'(?s)n4 begins to join.*n4 is killed.*n4 has joined with a vote.*can talk freely')
+
+    def test_a_node_that_differs_is_told_with_its_last_snapshot_and_restart(self):
+        steps = 'kill:other+outgrow:other+settle+pause:partner+start:partner,compaction=snapshot'
+        self.assertRegex(self.walk(steps, '--set mistake=empty-snapshot', 1), r'(?s)sent (n.) a snapshot up to entry.*\1\s+was\s+last\s+killed')
+
     def test_a_step_that_is_never_taken_is_no_pass(self):
         self.assertIn('it left out or gave up kill:spare', self.walk('restart:other+kill:spare', '', 2))
 

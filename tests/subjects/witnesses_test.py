@@ -26,8 +26,10 @@ WITNESSES = {
     'forgotten-vote:plain': 'forgotten-vote pre-vote=false',
     'forgotten-vote:pre-vote+restart': 'forgotten-vote pre-vote=true',
     'forgotten-vote:transfer+restart': 'forgotten-vote pre-vote=true',
+    'forgotten-vote:failed-disk': 'unwritten-vote',
     'late-vote:running': 'late-vote',
     'shorter-log:compact': 'empty-log',
+    'shorter-log:install': 'empty-log pre-vote=false',
     'older-log:plain': 'length-first',
     'lone-candidate:plain': 'ignored-term pre-vote=true',  # Otherwise the next election cures it.
     'old-leader:plain': 'old-leader',
@@ -69,6 +71,7 @@ WITNESSES = {
     'overtaken-snapshot:plain': 'overtaken-snapshot',
     'overtaken-snapshot:write': 'overtaken-snapshot',
     'overtaken-snapshot:rename': 'overtaken-snapshot',
+    'overtaken-snapshot:threshold': 'overtaken-snapshot snapshot-every=20',
     'failed-write:restart': 'ignored-write-error snapshot-every=1000',  # A snapshot rewrites the log.
     'failed-write:bare-majority': 'ignored-write-error',
     'replaced-write:plain': 'wrong-waiter',
@@ -76,6 +79,7 @@ WITNESSES = {
     'surviving-write:plain': 'false-refusal',
     'retried-write:compact+restart': 'lost-sessions',
     'new-leader-read:lag-10': 'early-read',
+    'new-leader-read:uncommitted-50': 'read-during-apply save-commit=true',
     'old-leader-read:plain': 'unconfirmed-read',
     'old-replies:plain': 'old-reply-confirms',
     'follower-read:plain': 'unapplied-read',
@@ -86,6 +90,8 @@ WITNESSES = {
     'removed-voter:of-four': 'leaver-counts',
     'missed-change:snapshot': 'snapshot-without-config',
     'unknown-leader:plain': 'unknown-leader pre-vote=true',  # Otherwise the next election cures it.
+    'joining-member:restart': 'restarted-joiner-leads',
+    'joining-member:snapshot+stored+restart': 'half-joined-exits',
     'unwritten-change:plain': 'config-before-write',
     'failed-transfer:plain': 'endless-transfer',
     'repeated-transfer:plain': 'kept-transfer',
@@ -127,10 +133,10 @@ class Witnesses(Rows):
         words = ' '.join(f'--set {name}={value}' for name, value in (USUAL | settings).items())
         return json.loads(self.sh(f'faultline suite {system} {words} {options} --json --quiet', code))
 
-    def fail_own_test(self, system, variant, further):
+    def fail_own_test(self, system, variant, further, overrides=False):
         mistake, *needed = WITNESSES[variant].split()
         settings = dict(setting.split('=') for setting in needed) | {'mistake': mistake}
-        if any(settings.get(name, value) != value for name, value in further.items()):
+        if not overrides and any(settings.get(name, value) != value for name, value in further.items()):
             return
         with self.subTest(variant, **further):
             result = self.suite(system, settings | further, f'--test {variant} --parallel 2', 1)
@@ -207,6 +213,39 @@ class Witnesses(Rows):
         options = '--test snapshot-install:plain,late-snapshot:applied --without disk'
         tests = self.suite(system, {'snapshot-every': '100'}, options, 0)['tests']
         self.assertEqual([test['state'] for test in tests], ['passed'] * 2)
+
+    def test_late_snapshots_show_without_an_action_and_with_a_short_timeout(self):
+        system = self.edited(('^snapshot = .*', ''))
+        for variant in ('late-snapshot:matching', 'late-snapshot:matching+restart', 'late-snapshot:needless', 'shorter-log:install'):
+            for threshold in ('20', '100'):
+                self.fail_own_test(system, variant, {'snapshot-every': threshold, 'rpc-timeout': '100ms', 'chunk': '65536'}, overrides=True)
+
+    def test_a_test_that_misses_a_needed_situation_has_no_tick(self):
+        # Without `snapshot` in the status, nothing shows that the follower's own snapshot is the older one.
+        system = self.edited((', snapshot = "/compacted"', ''))
+        [test] = self.suite(system, {}, '--test late-snapshot:applied,late-snapshot:needless', 2)['tests']
+        self.assertEqual((test['state'], test['missed_situation']), ('not-reached', 'snapshot-applied'))
+        self.assertEqual([variant['state'] for variant in test['variants']], ['passed', 'not-reached'])
+
+    def test_a_reply_cannot_outlast_a_term_behind_a_short_timeout(self):
+        [test] = self.suite(self.built('handraft'), {'rpc-timeout': '100ms', 'pre-vote': 'false'}, '--test late-vote:plain', 2)['tests']
+        self.assertEqual(test['state'], 'inapplicable')
+
+    def test_a_pre_vote_does_not_stand_for_a_vote_that_it_never_leads_to(self):
+        [test] = self.suite(self.built('handraft'), {'pre-vote': 'true'}, '--test shorter-log:install', 2)['tests']
+        self.assertEqual(test['state'], 'inapplicable')
+
+    def test_a_schedule_can_kill_a_member_that_is_joining(self):
+        kill = {'id': 2, 'on': {'log': 'started: term', 'node': 'n4'}, 'for': '200ms', 'fault': {'kind': 'kill', 'nodes': ['n4']}}
+        grow = {'id': 1, 'at': '500ms', 'fault': {'kind': 'membership', 'parameters': {'change': 'grow'}}}
+        command = f'faultline run {self.built("handraft")} --schedule faults.json --time-limit 3s'
+        self.write('faults.json', json.dumps({'version': 1, 'seed': 1, 'decisions': [grow, kill]}))
+        self.sh(command, 0)
+        killed = [event['value']['done']['killed'] for event in self.history() if event['f'] == 'start-kill' and event['type'] != 'invoke']
+        self.assertEqual([list(nodes) for nodes in killed], [['n4']])
+        self.write('faults.json', json.dumps({'version': 1, 'seed': 1, 'decisions': [kill]}))
+        self.sh(command, 64)
+        self.assertIn("unknown node 'n4'", self.said)
 
     def test_a_leader_that_stays_in_office_at_a_snapshot_of_a_new_term_is_found(self):
         result = self.suite(self.built('handraft'), {'mistake': 'snapshot-keeps-role'}, '--test snapshot-install:new-term', 1)

@@ -178,8 +178,9 @@ std::optional<Schedule> with_snapshot_action(const runner::RunConfig& config) {
   if (!config.faults.schedule || config.faults.required != runner::RequiredFaults::each) return std::nullopt;
   Schedule schedule = *config.faults.schedule;
   for (ComposedEpisode& episode : schedule.episodes) {
-    if (episode.is_scripted() && episode.compaction.empty() && suite::needs_of(episode).value().compaction)
-      episode.compaction = snapshot_action(config);
+    if (!episode.is_scripted() || !episode.compaction.empty()) continue;
+    const suite::Needs needs = suite::needs_of(episode).value();
+    if (needs.compaction && !needs.avoids_action) episode.compaction = snapshot_action(config);
   }
   if (schedule.episodes == config.faults.schedule->episodes) return std::nullopt;
   return schedule;

@@ -73,6 +73,14 @@ void await_receipt(Stage& stage, const std::vector<Message>& delivered) {
               });
 }
 
+// The receiver of this reply gave up on it so soon that no script could have begun another term in time.
+bool cannot_outlast_term(const Stage* stage, const Message& message) {
+  const RaftMessage* reply = message.meaning();
+  const std::int64_t present_term = std::max(stage->term(message.to), stage->last_led_term());
+  const bool is_of_older_term = reply != nullptr && reply->is_reply && reply->term < present_term;
+  return is_of_older_term && message.closed_after && *message.closed_after < stage->elections(0.75);
+}
+
 // Tells which messages belong to an exchange.
 struct ExchangeMembers {
   Link link;
@@ -191,8 +199,33 @@ void Scenario::keep_message(std::optional<MessageKind> kind, int nth, const Exch
     const std::string absence = fmt::format("{} exchanged no {}", listed({*from, *to}), noun_of(*kind));
     const bool is_over = has_caught_up(stage, *to, *from);
     if (is_over && may_count) return take(by_number, stage);
-    if (is_over && nth == 0) return stage.rule_out(absence);
     stage.miss(absence);
+  });
+}
+
+void Scenario::hold_first_acknowledgement(const Exchange& exchange) {
+  const auto has_accepted = std::make_shared<bool>(false);
+  add([=, leader = exchange.from, follower = exchange.to](Stage& stage) {
+    *has_accepted = false;
+    const auto fate = [=, &stage](const Message& message) {
+      const auto is = [&](MessageKind kind) { return stage.filter().seen().is_of_kind(message, kind); };
+      const bool accepts =
+          is(MessageKind::snapshot_reply) || (is(MessageKind::entries_reply) && is(MessageKind::acknowledgement));
+      *has_accepted = *has_accepted || (message.from == *follower && accepts);
+      return *has_accepted && (message.from == *follower || message.to == *follower) ? Fate::wait : Fate::pass;
+    };
+    stage.connect({*leader, *follower});
+    stage.filter().set_rule({fate});
+  });
+  exchange.cause();
+  add([=, leader = exchange.from, follower = exchange.to](Stage& stage) {
+    stage.require([=] { return *has_accepted; }, stage.patience(6), *follower + " accepted no entry");
+    stage.then([=, &stage] {
+      stage.filter().set_link({*leader, *follower}, Fate::wait);
+      stage.filter().set_link({*follower, *leader}, Fate::wait);
+      stage.filter().set_rule({});
+      stage.tell(fmt::format("{} stores the first of what {} sends it, and the rest is held.", *follower, *leader));
+    });
   });
 }
 
@@ -280,8 +313,12 @@ void Scenario::deliver() {
 void Scenario::release_kept() {
   add([](Stage& stage) {
     std::vector<Message> kept = stage.filter().kept();
-    std::erase_if(kept, [](const Message& message) { return message.is_undeliverable; });
+    const bool is_too_late = !kept.empty() && std::ranges::all_of(kept, std::bind_front(cannot_outlast_term, &stage));
+    std::erase_if(kept, [](const Message& message) { return message.closed_after.has_value(); });
     stage.filter().deliver();
+    if (is_too_late)
+      return stage.rule_out(
+          "a node closes its connection sooner than an election takes, so no reply outlasts its term");
     if (kept.empty() && stage.state().has_reset_sender)
       return stage.rule_out("a node drops a connection that its peer has replaced, so no message comes late");
     if (kept.empty()) {

@@ -14,14 +14,16 @@ void select_messages(Stage& stage, const Scenario::Messages& messages, Fate fate
   stage.tell(fmt::format("Every {} from {} to {} {}.", noun_of(messages.kind), *messages.from, *messages.to, outcome));
 }
 
-// If one of the two has led the other for the time of an election, then the system does not do this.
-void require_of_pair(Stage& stage, const Nodes& pair, const Stage::Condition& holds, const std::string& otherwise) {
+// With `is_limit`, the system does not do this if one of the two has led the other for the time of an election.
+void require_of_pair(Stage& stage, const Nodes& pair, const Stage::Condition& holds, const std::string& otherwise,
+                     bool is_limit = false) {
   const Instant long_enough = stage.now() + stage.elections(1);
   const auto is_over = [=, &stage] { return holds() || stage.leader_of(pair).empty(); };
   stage.await(is_over, stage.patience(1), [=, &stage](bool) {
     if (holds()) return;
     if (stage.now() < long_enough) return stage.miss(otherwise + " before the term ended");
-    stage.rule_out(otherwise);
+    if (is_limit) return stage.rule_out(otherwise);
+    stage.miss(otherwise);
   });
 }
 
@@ -93,12 +95,22 @@ void Scenario::if_readable(const std::function<void()>& steps, const std::functi
   });
 }
 
+void Scenario::if_streams(const std::function<void()>& steps, const std::function<void()>& otherwise) {
+  add([on_streams = take_steps_of(steps), on_calls = take_steps_of(otherwise)](Stage& stage) {
+    take(stage.filter().sees_replies() ? on_calls : on_streams, stage);
+  });
+}
+
 void Scenario::hold_every(const Messages& messages) {
   add([=](Stage& stage) { select_messages(stage, messages, Fate::wait, "is held"); });
 }
 
 void Scenario::keep_every(const Messages& messages) {
   add([=](Stage& stage) { select_messages(stage, messages, Fate::keep, "is delayed"); });
+}
+
+void Scenario::lose_every(const Messages& messages) {
+  add([=](Stage& stage) { select_messages(stage, messages, Fate::lose, "is lost"); });
 }
 
 void Scenario::pass_every(const Messages& messages) {
@@ -110,6 +122,22 @@ void Scenario::unselect(const Messages& messages) {
     const Link link(*messages.from, *messages.to);
     if (!stage.filter().unselect(link, messages.kind) || stage.filter().fate_of(link) != Fate::pass) return;
     stage.tell(fmt::format("No further {} from {} to {} is held.", noun_of(messages.kind), link.first, link.second));
+  });
+}
+
+void Scenario::pass_oldest(const Messages& messages) {
+  add([=](Stage& stage) {
+    if (stage.filter().pass_oldest({*messages.from, *messages.to}, messages.kind))
+      stage.tell(fmt::format("The first {} from {} reaches {}.", noun_of(messages.kind), *messages.from, *messages.to));
+  });
+}
+
+void Scenario::release_every(const Messages& messages) {
+  add([=](Stage& stage) {
+    stage.filter().deliver({*messages.from, *messages.to}, messages.kind);
+    stage.tell(
+        fmt::format("The delayed {} from {} now reaches {}.", noun_of(messages.kind), *messages.from, *messages.to));
+    stage.let_react(*messages.to);
   });
 }
 
@@ -141,7 +169,8 @@ void Scenario::await_offered(const Node& follower, const Node& leader, int count
       return stage.filter().seen().last_passed_entry({*leader, *follower}) >= goal;
     };
     require_of_pair(stage, {*leader, *follower}, has_them,
-                    fmt::format("{} did not send {} unacknowledged entries to {}", *leader, count, *follower));
+                    fmt::format("{} did not send {} unacknowledged entries to {}", *leader, count, *follower),
+                    /*is_limit=*/true);
   });
 }
 

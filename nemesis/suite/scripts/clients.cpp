@@ -101,10 +101,11 @@ void retried_write(Scenario& t) {
   } else {
     t.write(leader);
   }
+  t.cut(follower, third);  // The follower would otherwise depose the leader meanwhile.
   t.wait(0.15);
   t.overwrite(leader);
   t.await_catch_up(third, leader);
-  t.age(third);  // It must still know the write when the second copy comes.
+  t.age(third, leader);  // It must still know the write when the second copy comes.
   if (loses_answer) t.break_connections(leader, follower);
   if (t.has("new-leader")) t.carry_on({follower, third});
   t.talk_all();

@@ -38,7 +38,7 @@ void synced_compaction(Scenario& t) {
     t.start(follower);
     t.await_catch_up(follower, leader);
   } else {
-    t.compact(victim);
+    t.compact_or_write(victim, leader);
   }
   rely_on(t, victim, leader, follower);
 }
@@ -236,7 +236,7 @@ Topic durability_tests() {
        .advice =
            "Look at what a finished snapshot does if a newer one has been installed meanwhile, and at which files "
            "an installation removes.",
-       .variants = {"plain", "write", "rename"},
+       .variants = {"plain", "write", "rename", "threshold"},
        .script = overtaken_snapshot,
        .harms = damage_or_stalls(),
        .relies_on = {"snapshot-install"}},

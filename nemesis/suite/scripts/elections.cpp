@@ -4,17 +4,28 @@
 namespace faultline::suite {
 namespace {
 
+// The voter's own timer may spoil an election. That changes no log, so the next term will do as well.
+void repeat_election(Scenario& t, const std::function<void()>& steps) {
+  t.unless_taken(steps, [&] {
+    t.lose_kept();
+    t.lose_held();
+    steps();
+  });
+}
+
 // The voter takes a snapshot or entries from the winner, and only then hears of the rival in that term. Those end
 // before the winner's own entries, so the rival's log is still as new as the voter's.
 void ask_after_replication(Scenario& t, const Node& winner, const Node& rival, const Node& voter) {
   const Scenario::Messages requests{MessageKind::vote_request, rival, voter};
-  t.await_rivals(winner, rival, voter);
-  t.keep_every(requests);
-  t.await_kept(requests);
-  t.unselect(requests);
-  t.win_vote(winner, voter, 0);
+  repeat_election(t, [&] {
+    t.await_rivals(winner, rival, voter);
+    t.keep_every(requests);
+    t.await_kept(requests);
+    t.unselect(requests);
+    t.win_vote(winner, voter, 0);
+  });
   t.replicate_once(winner, voter);
-  // A leader that has kept its log sends entries instead, and this then rules the variant out.
+  // A leader that has kept its log sends entries instead, and this then misses the variant.
   if (t.has("install")) t.unless_sent_snapshot(voter, [&] { t.await_kept({MessageKind::snapshot, winner, voter}); });
   if (t.has("truncation")) t.expect_no_snapshot(voter);
   t.expect_term_of_kept(std::strong_ordering::equal);
@@ -25,6 +36,7 @@ void ask_after_replication(Scenario& t, const Node& winner, const Node& rival, c
 
 void rival_after_install(Scenario& t) {
   const auto [leader, a, voter] = t.cluster();
+  t.aim_at({"vote-rival-after-install"});
   t.require_readable_messages();
   t.kill(voter);
   t.outgrow(leader, voter);
@@ -37,6 +49,7 @@ void rival_after_install(Scenario& t) {
 
 void rival_after_truncation(Scenario& t) {
   const auto [voter, a, b] = t.cluster();
+  t.aim_at({"vote-rival-after-truncation"});
   t.require_readable_messages();
   t.silence();
   t.offer(voter);
@@ -55,15 +68,19 @@ void two_candidates(Scenario& t) {
   if (t.has("truncation")) return rival_after_truncation(t);
   const auto [leader, a, b] = t.cluster();
   if (t.has("hears-winner")) {
+    t.aim_at({"vote-rival-after-append"});
     t.kill(b);
     t.write(leader, 3);  // The voter lags, so the winner's first message cannot make its log newer than the rival's.
     t.silence();
     t.restart(leader);
     t.start(b);
-    t.await_rivals(leader, a, b);
-    t.win_vote(leader, b, 1);
+    repeat_election(t, [&t, winner = leader, rival = a, voter = b] {
+      t.await_rivals(winner, rival, voter);
+      t.win_vote(winner, voter, 1);
+    });
     if (t.decisive(Fact::second_vote_requested)) t.request_second_vote(a, b);
   } else {
+    t.aim_at({"vote-rival"});
     t.await_rivals(a, b, leader);
     t.win_vote(a, leader, 0);
     if (t.decisive(Fact::second_vote_requested)) t.request_second_vote(b, leader);
@@ -76,6 +93,13 @@ void ask_after_restart(Scenario& t, const Node& latecomer, const Node& voter) {
   t.silence();
   if (!t.decisive(Fact::second_vote_requested)) return t.lose_kept();
   t.age(voter);
+  // A stream may lose its first messages to a node that has restarted, and a vote is requested only once.
+  const auto reconnect = [&] {
+    t.hold({voter}, {latecomer});
+    t.resume_link(latecomer, voter);
+    t.wait(3);
+  };
+  if (t.has("pre-vote")) t.if_streams(reconnect, [] {});
   t.hold({latecomer}, {voter});
   t.release_kept();
   t.request_second_vote(latecomer, voter, /*has_pre_vote=*/true);
@@ -87,9 +111,14 @@ void forgotten_vote_after_pre_vote(Scenario& t) {
   const auto [voter, winner, latecomer] = t.cluster();
   t.silence();
   t.restart(voter);
-  t.talk({winner, voter});
-  t.await_candidate({winner});
+  const auto begin_term = [&t, candidate = winner, asked = voter] {
+    t.talk({candidate, asked});
+    t.await_candidate({candidate});
+  };
+  // One of the two requests has to wait for the other's timer. On a stream, nobody gives up on a pre-vote.
+  t.if_streams([] {}, begin_term);
   t.keep_pre_vote(latecomer, voter);
+  t.if_streams(begin_term, [] {});
   t.win_vote(winner, voter, 0);
   ask_after_restart(t, latecomer, voter);
 }
@@ -102,14 +131,8 @@ void forgotten_vote_after_transfer(Scenario& t) {
   ask_after_restart(t, latecomer, t.other({winner, latecomer}));
 }
 
-void forgotten_vote(Scenario& t) {
-  if (t.has("pre-vote")) return forgotten_vote_after_pre_vote(t);
-  if (t.has("transfer")) return forgotten_vote_after_transfer(t);
-  const auto [leader, a, latecomer] = t.cluster();
-  t.kill(latecomer);  // It keeps the old term, and so will ask for the one that is about to be won.
-  if (t.has("slow-disks")) t.slow_disks({leader, a}, 0.06);  // The vote may be sent during its sync.
-  const Node winner = t.elect({leader, a});
-  const Node voter = t.other({winner, latecomer});
+// The latecomer was down during the election. It has kept the old term, and so will ask for the one that was won.
+void ask_after_crash(Scenario& t, const Node& latecomer, const Node& voter) {
   t.silence();
   if (!t.decisive(Fact::second_vote_requested)) return;
   if (t.has("power")) {
@@ -126,8 +149,36 @@ void forgotten_vote(Scenario& t) {
   t.request_second_vote(latecomer, voter);
 }
 
+// A voter that cannot store its vote must not give it. It may refuse, stay silent or exit.
+void vote_with_failing_disk(Scenario& t) {
+  const auto [voter, candidate, latecomer] = t.cluster();
+  t.aim_at({"vote-disk-fails"});
+  t.kill(latecomer);
+  t.silence();
+  t.await_lone_candidate(candidate);  // Its term stays ahead of the voter's, whose timer begins anew.
+  t.restart(voter);
+  t.talk({candidate, voter});
+  t.await_candidate({candidate});
+  t.fail_disk(voter, [&t, asker = candidate, asked = voter] { t.try_to_win_vote(asker, asked); });
+  t.if_elected([&t, asker = latecomer, asked = voter] { ask_after_crash(t, asker, asked); });
+}
+
+void forgotten_vote(Scenario& t) {
+  if (t.has("failed-disk")) return vote_with_failing_disk(t);
+  t.aim_at({"vote-rival-after-restart"});
+  if (t.has("pre-vote")) return forgotten_vote_after_pre_vote(t);
+  if (t.has("transfer")) return forgotten_vote_after_transfer(t);
+  const auto [leader, a, latecomer] = t.cluster();
+  t.kill(latecomer);
+  if (t.has("slow-disks")) t.slow_disks({leader, a}, 0.06);  // The vote may be sent during its sync.
+  const Node winner = t.elect({leader, a});
+  ask_after_crash(t, latecomer, t.other({winner, latecomer}));
+}
+
 void late_vote(Scenario& t) {
   const auto [leader, a, b] = t.cluster();
+  t.aim_at({"grant-older-term"});
+  if (t.has("pre-vote")) t.aim_at({"grant-late-pre-vote"});
   const bool stops_timers = !t.has("running");  // A node that runs may skip the term in question.
   if (stops_timers) t.kill(leader);
   const Node candidate = t.keep_vote(a, b, t.has("pre-vote"));
@@ -144,8 +195,32 @@ void late_vote(Scenario& t) {
   t.carry_on({voter, leader});
 }
 
+// However many entries a node keeps behind its own snapshots, it has none behind one that it has installed. The others
+// commit without the two, so the candidate cannot win, and only the messages show a wrong vote.
+void voter_with_installed_log(Scenario& t) {
+  const auto [leader, a, b, voter, stale] = t.cluster<5>();
+  t.aim_at({"vote-compacted-log"});
+  t.require_readable_messages();
+  t.kill(voter);
+  const bool lags = t.decisive(Fact::vote_requested);
+  if (lags) t.kill(stale);
+  t.outgrow(leader, voter);
+  t.if_snapshot_action([] {}, [&t, writer = leader] { t.approach_snapshot(writer, 1); });
+  t.write(leader);
+  t.try_compact(leader);
+  t.lose_held();
+  t.start(voter);
+  t.await_catch_up(voter, leader);
+  t.wait(0.4);  // It acknowledges a heartbeat, which shows where its log ends.
+  t.silence();
+  t.start(stale);
+  t.campaign(stale, voter, /*needs_vote=*/true);
+}
+
 void shorter_log(Scenario& t) {
+  if (t.has("install")) return voter_with_installed_log(t);
   const auto [leader, voter, stale] = t.cluster();
+  t.aim_at({"vote-shorter-log", "pre-vote-behind"});
   const bool lags = t.decisive(Fact::vote_requested);
   if (lags) t.talk({leader, voter});
   t.write(leader);
@@ -159,6 +234,7 @@ void shorter_log(Scenario& t) {
 
 void older_log(Scenario& t) {
   const auto [stale, a, b] = t.cluster();
+  t.aim_at({"vote-longer-older-log", "pre-vote-behind"});
   t.silence();
   t.offer(stale, t.decisive(Fact::vote_requested) ? 8 : 1);  // In a control, its log is also the shorter one.
   const Node leader = t.carry_on({a, b});
@@ -173,6 +249,7 @@ void older_log(Scenario& t) {
 
 void lone_candidate(Scenario& t) {
   const auto [leader, a, b] = t.cluster();
+  t.aim_at({"refusal-newer-term"});
   if (!t.decisive(Fact::higher_term_heard)) return;
   if (t.has("transfer")) {
     t.transfer(leader);
@@ -190,6 +267,7 @@ void lone_candidate(Scenario& t) {
 // The snapshot has entries that the voter lacks, but it comes from the term before its vote.
 void snapshot_of_old_leader(Scenario& t) {
   const auto [old, voter, successor] = t.cluster();
+  t.aim_at({"snapshot-older-term-ahead"});
   const auto lag = [&t, leader = old, absent = voter] {
     t.kill(absent);
     t.outgrow(leader, absent);
@@ -209,6 +287,7 @@ void snapshot_of_old_leader(Scenario& t) {
 void old_leader(Scenario& t) {
   if (t.has("snapshot")) return snapshot_of_old_leader(t);
   const auto [old, a, b] = t.cluster();
+  t.aim_at({"append-older-term"});
   if (t.has("pause")) t.pause(old);  // Otherwise it may step down for lack of a quorum.
   const Node successor = t.elect({a, b});
   const Node voter = t.other({old, successor});
@@ -298,11 +377,13 @@ Topic election_tests() {
       {.name = "forgotten-vote",
        .title = "A vote outlasts a restart",
        .failure = {"A second candidate won the same term after a voter restarted", {"two-leaders"}},
-       .story = "A voter restarts or loses power, and another candidate then asks it for the same term.",
+       .story = "A voter restarts or loses power, and another candidate then asks it for the same term. Its "
+                "disk may have failed during the first vote.",
        .source = "Raft paper, figure 2",
-       .advice = "Look at whether the term and the vote are synced before the reply, and read at a start.",
-       .variants = {"plain", "power", "transfer+restart", "pre-vote+restart", "transfer+power", "pre-vote+power",
-                    "slow-disks+power"},
+       .advice = "Look at whether the term and the vote are synced before the reply, at what an error of that write "
+                 "does, and at whether they are read at a start.",
+       .variants = {"plain", "power", "transfer+restart", "pre-vote+restart", "failed-disk", "transfer+power",
+                    "pre-vote+power", "slow-disks+power"},
        .script = forgotten_vote,
        .harms = {Harm::two_leaders, Harm::lost_term},
        .relies_on = {"two-candidates"}},
@@ -319,11 +400,11 @@ Topic election_tests() {
       {.name = "shorter-log",
        .title = "A shorter log does not win",
        .failure = {"A write went missing after a node with a shorter log asked for votes", missing_writes()},
-       .story = "A node that lacks a committed write asks first. The voter may have just compacted its log, or "
-                "restarted.",
+       .story = "A node that lacks a committed write asks first. The voter may have just compacted its log, "
+                "installed a snapshot, or restarted.",
        .source = "Raft paper, section 5.4.1",
        .advice = "Look at how a voter compares logs, and at its last index and term when the log is empty.",
-       .variants = {"plain", "compact", "compact+restart", "restart"},
+       .variants = {"plain", "compact", "compact+restart", "restart", "install"},
        .script = shorter_log,
        .is_fundamental = true},
       {.name = "older-log",

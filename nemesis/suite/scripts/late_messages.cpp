@@ -1,4 +1,5 @@
 // The tests in which one message of an exchange is late, or the exchange breaks off.
+#include "needless_messages.hpp"
 #include "topics.hpp"
 
 namespace faultline::suite {
@@ -72,18 +73,10 @@ void deliver_reply(Scenario& t, const Node& leader, const Node& follower, const 
   t.replace_if_acknowledged(leader, {follower, third});
 }
 
-// The leader misses an acknowledgement, and so sends an entry again that the follower has compacted meanwhile.
 void overlapping_append(Scenario& t, const Node& leader, const Node& follower, const Node& third) {
-  const Scenario::Messages appends{MessageKind::overlapping_entries, leader, follower};
+  t.aim_at({"append-across-snapshot"});
   t.require_readable_messages();
-  t.hold_every({MessageKind::acknowledgement, follower, leader});
-  t.offer(leader);
-  t.await_commit(follower, leader, 1);
-  t.compact(follower);
-  t.talk({leader, follower});
-  t.keep_every(appends);
-  t.offer(leader);
-  t.await_kept(appends);
+  keep_overlapping_append(t, leader, follower);
   t.hold({leader}, {follower});  // No later request may repair its log.
   t.hold({follower}, {leader});
   t.expect_term_of_kept(std::strong_ordering::equal);
@@ -93,10 +86,20 @@ void overlapping_append(Scenario& t, const Node& leader, const Node& follower, c
   t.carry_on({follower, third});
 }
 
+void aim_at_late_append(Scenario& t, int nth) {
+  if (t.has("reelected")) return t.aim_at({"ack-older-term"});
+  if (nth % 2 == 0) return t.aim_at({"ack-overtaken", "ack-at-deposed"});
+  if (t.has("new-leader")) return t.aim_at({"append-older-term"});
+  if (t.has("compact")) return t.aim_at({"append-inside-snapshot"});
+  if (t.has("applied")) return t.aim_at({"append-committed"});
+  t.aim_at({"append-matches"});
+}
+
 void late_append(Scenario& t) {
   const auto [leader, follower, third] = t.cluster();
   if (t.has("overlapping")) return overlapping_append(t, leader, follower, third);
   const int nth = t.number("message", 1);
+  aim_at_late_append(t, nth);
   if (!t.has("reelected")) t.talk({leader, follower});
   t.keep_message(nth % 2 == 1 ? MessageKind::entries : MessageKind::entries_reply, nth,
                  {leader, follower, [&t, writer = leader] { t.offer(writer); }});
@@ -111,6 +114,8 @@ void late_append(Scenario& t) {
 // Only a new leader is sure to begin beyond the end of a follower's log.
 void late_refusal(Scenario& t) {
   const auto [old, follower, leader] = t.cluster();
+  t.aim_at({"refusal-overtaken"});
+  if (t.has("reelected")) t.aim_at({"refusal-older-term"});
   const auto lag = [&t, first = old, voter = follower, heir = leader] {
     t.talk({first, heir});
     t.write(first, 2);
@@ -131,72 +136,25 @@ void late_catch_up(Scenario& t) {
   deliver_late(t, leader, follower);
 }
 
-// The follower has all entries of the snapshot and one more, and does not know that any of them is committed. Its held
-// acknowledgement then commits that last one.
 void matching_snapshot(Scenario& t, const Node& leader, const Node& follower, const Node& third) {
-  const int covered = t.number("backlog", 1);  // Without an action, these must reach the leader's threshold.
-  const Scenario::Messages acknowledgements{MessageKind::acknowledgement, follower, leader},
-      appends{MessageKind::append, leader, follower}, snapshots{MessageKind::snapshot, leader, follower},
-      of_third{MessageKind::acknowledgement, third, leader};
+  t.aim_at({"snapshot-matches"});
   t.require_readable_messages();
-  t.cut(follower, third);
-  t.hold_every(acknowledgements);
-  t.hold_every(of_third);
-  t.offer(leader, covered);
-  t.await_offered(third, leader, covered);
-  t.hold_every({MessageKind::entries, leader, third});
-  t.offer(leader);
-  t.await_offered(follower, leader, covered + 1);
-  t.hold_every(appends);
-  t.keep_every(snapshots);
-  t.unselect(of_third);
-  t.await_commit(leader, leader, covered);
-  t.isolate(third);
-  if (covered == 1) {
-    t.compact(leader);
-  } else {
-    t.try_compact(leader);
-  }
-  t.unless_sent_snapshot(follower, [&] { t.unselect(appends); });  // They may block it on their connection.
-  t.await_kept(snapshots);
-  t.unselect(acknowledgements);
-  t.let_answer(leader, 0.5);
+  keep_matching_snapshot(t, leader, follower, third);
   deliver_and_rely_on(t, follower, third);
 }
 
-// The leader misses the follower's acknowledgements, and sends a snapshot that is not needed. Then they arrive, and it
-// goes on with entries. So the follower passes the snapshot without having installed a copy of it.
 void needless_snapshot(Scenario& t, const Node& leader, const Node& follower, const Node& third) {
-  const Scenario::Messages acknowledgements{MessageKind::acknowledgement, follower, leader},
-      snapshots{MessageKind::snapshot, leader, follower};
+  t.aim_at({"snapshot-applied"});
+  if (t.has("same-index")) t.aim_at({"snapshot-again"});
+  if (t.has("compact")) t.aim_at({"snapshot-older"});
   t.require_readable_messages();
-  t.try_compact(follower);  // Its threshold is then far away.
-  t.hold_every(acknowledgements);
-  t.keep_every(snapshots);
-  t.offer(leader);
-  t.await_commit(leader, leader, 1);
-  if (t.has("compact")) {
-    t.wait(0.4);  // The entry may have to wait for the next heartbeat. A second copy of the snapshot will do too.
-  } else {
-    t.await_offered(follower, leader, 1);
-  }
-  if (t.has("same-index")) {
-    t.await_commit(follower, leader, 1);
-    t.compact(follower);
-  }
-  t.try_compact(leader);
-  t.unless_sent_snapshot(follower, [&] { t.write_for_snapshot(leader, {leader}); });
-  t.await_kept(snapshots);
-  t.unselect(acknowledgements);
-  if (t.has("compact")) {
-    // A leader that has dropped more than the follower has must send another copy. The next snapshot is newer than that.
-    t.wait(0.1);
-    t.unselect(snapshots);
-  }
+  keep_needless_snapshot(t, leader, follower, third);
   deliver_behind_log(t, leader, follower, third);
 }
 
 void late_snapshot_reply(Scenario& t, const Node& leader, const Node& follower, const Node& third) {
+  // etcd's library answers a snapshot as it does an append.
+  if (t.has("reelected")) t.aim_at({"installed-older-term", "ack-older-term"});
   t.keep_message(MessageKind::snapshot_reply, 0, catch_up(t, leader, follower, true));
   if (!t.has("newer")) return deliver_reply(t, leader, follower, third);
   t.keep_every({MessageKind::snapshot_reply, follower, leader});
@@ -224,7 +182,7 @@ void late_forward(Scenario& t) {
   t.overwrite(leader);
   t.try_write(follower);
   t.wait(0.3);
-  if (t.has("compact")) t.compact(leader);
+  if (t.has("compact")) t.compact_or_write(leader, leader);
   t.deliver();
 }
 

@@ -96,7 +96,7 @@ void missed_change(Scenario& t) {
   if (t.has("snapshot")) t.outgrow(leader, absent);
   t.start(absent);
   t.await_catch_up(absent, leader);
-  t.age(absent);
+  t.age(absent, leader);
 }
 
 void unknown_leader(Scenario& t) {
@@ -112,6 +112,25 @@ void unknown_leader(Scenario& t) {
   t.start(absent);
   t.await_catch_up(absent, leader);
   t.expect_no_successor(leader);
+}
+
+// The new member may already count as a voter, so the founders all stay.
+void joining_member(Scenario& t) {
+  const auto [first, a, b] = t.cluster();
+  t.write(first, 8);
+  if (t.has("snapshot")) t.write_for_snapshot(first, {first, a, b});
+  const Node member = t.begin_join(first, t.has("stored") ? std::nullopt : std::optional(t.number("messages")));
+  const bool is_cut_off = t.has("cut"), loses_leader = t.has("new-leader");
+  if (t.disturb_join(first)) {
+    t.isolate(member);
+    t.lose_held();
+    if (is_cut_off) t.wait(1.5);
+    if (loses_leader) t.restart(first);
+    if (is_cut_off || loses_leader) t.carry_on({first, a, b});
+    t.age(member);
+  }
+  t.end_join();
+  t.await_catch_up(member, t.carry_on({first, a, b, member}));
 }
 
 void unwritten_change(Scenario& t) {
@@ -187,6 +206,16 @@ Topic membership_tests() {
        .variants = {"plain"},
        .script = unknown_leader,
        .harms = stalls()},
+      {.name = "joining-member",
+       .title = "A member can finish joining after a fault",
+       .failure = {"A new member never caught up after a fault had interrupted it", {"lag"}},
+       .story = "A new member restarts, is cut off or loses its leader while it catches up, by the log or by a "
+                "snapshot.",
+       .source = "Ongaro's thesis, section 4.2.1",
+       .advice = "Look at what a node has stored before it is a voter, and at whether a leader resumes a catch-up.",
+       .variants = {"restart", "snapshot+stored+restart", "messages-1+new-leader", "snapshot+messages-3+cut+restart"},
+       .script = joining_member,
+       .harms = damage_or_stalls()},
       {.name = "unwritten-change",
        .title = "A change that was not written has no effect",
        .failure = {"The cluster did not recover from a member change that was not written", no_recovery()},

@@ -13,10 +13,37 @@ void read_during_apply(Scenario& t, int backlog) {
   t.silence();
   t.age(heir);
   const Node leader = t.elect({heir, voter});
-  if (t.decisive(Fact::read_at_leader)) t.read_through_first_commit(leader, t.other({old, leader}));
+  if (t.decisive(Fact::read_at_leader)) t.read_through_first_commit(leader, {t.other({old, leader})});
+}
+
+// A node that stores its commit index has a long log to apply only if it never knew those entries to be committed.
+// With five nodes, the old leader can commit them after the heir has acknowledged them all.
+void read_after_uncommitted_backlog(Scenario& t, int backlog) {
+  const auto [old, heir, witness, a, b] = t.cluster<5>();
+  const Scenario::Messages appends{MessageKind::append, old, heir};
+  t.aim_at({"ack-long-backlog"});
+  t.require_readable_messages();
+  t.kill(witness);  // Otherwise it would return in a later term.
+  // Where heartbeats are no appends, a node that gets only those keeps the leader in office.
+  const auto keep_in_office = [&t, leader = old, full = heir, empty = a] {
+    t.talk({leader, full, empty});
+    t.lose_every({MessageKind::entries, leader, empty});
+  };
+  t.if_streams(keep_in_office, [&t, leader = old, full = heir] { t.talk({leader, full}); });
+  t.pass_every(appends);
+  t.offer(old, backlog - 1);
+  t.offer(old);
+  t.await_offered(heir, old, backlog);
+  t.start(witness);
+  t.unselect(appends);
+  t.talk({old, witness});
+  t.await_acknowledgement(old);
+  t.elect(heir, {a, b});
+  if (t.decisive(Fact::read_at_leader)) t.read_through_first_commit(heir, {a, b});
 }
 
 void new_leader_read(Scenario& t) {
+  if (const int backlog = t.number("uncommitted"); backlog > 1) return read_after_uncommitted_backlog(t, backlog);
   if (t.has("throughout")) return read_during_apply(t, t.number("backlog", 1));
   const auto [old, heir, lagging] = t.cluster();
   t.talk({old, heir});
@@ -138,7 +165,7 @@ Topic read_tests() {
                 "know to be committed. It may have a long log to apply, and be read throughout its first commit.",
        .source = "Ongaro's thesis, section 6.4",
        .advice = "Look at whether reads wait for an entry of the leader's own term, and until that is applied.",
-       .variants = {"lag-10", "throughout+backlog-60+restart", "plain", "throughout"},
+       .variants = {"lag-10", "throughout+backlog-60+restart", "uncommitted-50", "plain", "throughout"},
        .script = new_leader_read,
        .harms = {Harm::wrong_data}},
       {.name = "old-leader-read",

@@ -57,6 +57,7 @@ void old_acknowledgement(Scenario& t) {
   const auto [leader, witness, a, b, c] = t.cluster<5>();
   t.talk({leader, witness});
   if (t.has("late")) {
+    t.aim_at({"ack-older-term"});
     keep_acknowledgements(t, leader, witness);
   } else if (t.decisive(Fact::messages_exchanged)) {
     t.offer(leader, 10);
@@ -138,6 +139,7 @@ void return_with_tail(Scenario& t, const std::array<Node, 3>& nodes, bool has_ta
 void return_with_newer_tail(Scenario& t) {
   constexpr int backlog = 12;
   const auto [first, a, b, c, heir] = t.cluster<5>();
+  t.aim_at({"snapshot-conflicts-newer"});
   t.require_readable_messages();
   t.try_compact(first);  // Its threshold is then far away.
   t.kill(heir);
@@ -155,16 +157,18 @@ void return_with_newer_tail(Scenario& t) {
   t.start(heir);
   t.replicate_old_entries(leader, heir);
   t.compact(heir);
-  t.talk({first, x, y, heir});
-  t.await_catch_up(heir, leader);
-  t.elect(heir, {x, y});
-  const Scenario::Messages snapshots{MessageKind::snapshot, heir, rival};
-  t.keep_every(snapshots);
-  t.talk({heir, x, y});
-  t.start(rival);
-  t.await_lone_candidate(rival);  // As a leader it may have sent only the first of its entries.
-  t.talk({heir, x, y, rival});
-  t.await_kept(snapshots);
+  t.keep_stored_snapshot(heir, [&, old = first, sender = heir] {
+    t.talk({old, x, y, sender});
+    t.await_catch_up(sender, leader);
+    t.elect(sender, {x, y});
+    const Scenario::Messages snapshots{MessageKind::snapshot, sender, rival};
+    t.keep_every(snapshots);
+    t.talk({sender, x, y});
+    t.start(rival);
+    t.await_lone_candidate(rival);  // As a leader it may have sent only the first of its entries.
+    t.talk({sender, x, y, rival});
+    t.await_kept(snapshots);
+  });
   t.release_kept();
   t.await_catch_up(rival, heir);
 }
@@ -197,14 +201,19 @@ void chain_of_leaders(Scenario& t) {
 }
 
 // The old leader first hears of its successor's term by a snapshot.
-void snapshot_of_new_term(Scenario& t) {
-  const auto [old, a, b] = t.cluster();
-  t.require_readable_messages();
+void depose_by_snapshot(Scenario& t, const std::array<Node, 3>& nodes) {
+  const auto& [old, a, b] = nodes;
   t.silence();
   // A leader whose requests fail may ask whether the node is back before it sends a snapshot.
   for (const Node& node : {a, b}) t.hold_every({MessageKind::append, node, old});
+  const Node winner = t.elect({a, b});
+  const bool is_late = t.decisive(Fact::late_message);
+  if (is_late) t.keep_every({MessageKind::chunk, winner, old});
+  t.talk({a, b});
+  // These may cross its threshold before the first of those requests has failed.
+  if (is_late) t.if_snapshot_action([] {}, [&] { t.try_write(winner, 24); });
   const Node leader = t.carry_on({a, b});
-  if (t.decisive(Fact::late_message)) {
+  if (is_late) {
     const Scenario::Messages chunks{MessageKind::chunk, leader, old};
     t.keep_every(chunks);
     t.try_compact(leader);
@@ -220,6 +229,14 @@ void snapshot_of_new_term(Scenario& t) {
   }
   t.talk_all();
   t.await_catch_up(old, leader);
+}
+
+void snapshot_of_new_term(Scenario& t) {
+  const auto nodes = t.cluster();
+  t.aim_at({"snapshot-newer-term"});
+  t.require_readable_messages();
+  const auto story = [&] { depose_by_snapshot(t, nodes); };
+  t.try_twice(story, story);
 }
 
 void snapshot_install(Scenario& t) {

@@ -219,5 +219,27 @@ TEST_F(Filter, EveryMessageGetsExactlyOneFateWhateverAScriptDoes) {
   for (const auto& [id, times] : fates) EXPECT_EQ(times, 1) << id;
 }
 
+TEST_F(Filter, OnlyTheOldestHeldMessageOfAKindPasses) {
+  filter.set_link({"b", "a"}, Fate::wait);
+  EXPECT_FALSE(filter.pass_oldest({"b", "a"}, MessageKind::acknowledgement));
+  send("b", "a");
+  for (const std::int64_t match : {1, 2}) send("b", "a", acknowledgement_of(match));
+  after(1);
+  EXPECT_TRUE(filter.pass_oldest({"b", "a"}, MessageKind::acknowledgement));
+  EXPECT_EQ(after(1).pass, Ids{2});
+}
+
+TEST_F(Filter, KeptEntriesCanArriveBeforeAKeptSnapshot) {
+  connect_and_keep({"a", "b"}, MessageKind::snapshot);
+  filter.select({"a", "b"}, MessageKind::entries, Fate::keep);
+  send("a", "b", chunk_up_to(5, false), 1);
+  send("a", "b", append_after(4, 2), 2);
+  after(1);
+  filter.deliver({"a", "b"}, MessageKind::entries);
+  send("a", "b", chunk_up_to(5, false), 3);
+  EXPECT_EQ(after(1).pass, Ids{2});
+  EXPECT_EQ(filter.kept().size(), 2U);
+}
+
 }  // namespace
 }  // namespace faultline::suite

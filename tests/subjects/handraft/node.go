@@ -51,6 +51,7 @@ type Options struct {
 	NoOp          bool // a new leader writes an empty entry at once, and not only when it needs a commit of its term
 	BareHeartbeat bool // heartbeats are requests of their own, with a commit index and no position
 	ReadFirst     bool // the leader confirms that it leads before it changes the members
+	SaveCommit    bool // a restart does not forget the commit index
 	SaveEvery     int  // entries between needless renames, which are no snapshots
 
 	Disk Disk
@@ -121,6 +122,7 @@ func (n *Node) recover() {
 
 	var s Snapshot
 	data := n.log.load("snapshot", &s)
+	hasRunBefore := data != nil
 	if data == nil {
 		s.Config.Members = n.Bootstrap
 		data = encode(s)
@@ -149,6 +151,17 @@ func (n *Node) recover() {
 		n.log.rebase(s.Index, s.Term)
 	}
 	n.config = n.configAt(n.log.last())
+	if planted("restarted-joiner-leads") && hasRunBefore && len(n.config.Members) == 0 {
+		n.config.Members = []Member{n.Self}
+	}
+	if planted("half-joined-exits") && s.Index > 0 && n.config.find(n.Self.ID) < 0 {
+		n.Exit("this node is not in the configuration of its own data")
+	}
+	var commit int
+	n.log.load("commit", &commit)
+	n.Mu.Lock()
+	defer n.Mu.Unlock()
+	n.commitTo(min(commit, n.log.last()))
 	for index := n.applied + 1; planted("applies-at-start") && index <= n.log.last(); index++ {
 		if c := n.log.at(index).Command; c != nil {
 			n.kv.apply(c)
@@ -179,7 +192,11 @@ func (n *Node) resetTimer() {
 
 func (n *Node) persist(term, vote int) {
 	if term != n.term || vote != n.vote {
-		n.log.save("vote", encode(hardState{term, vote}))
+		if planted("unwritten-vote") {
+			_ = n.log.trySave("vote", encode(hardState{term, vote}))
+		} else {
+			n.log.save("vote", encode(hardState{term, vote}))
+		}
 		n.term, n.vote = term, vote
 	}
 }
@@ -261,6 +278,9 @@ func (n *Node) commitTo(index int) {
 		return
 	}
 	n.commit = index
+	if n.SaveCommit {
+		n.log.save("commit", encode(index))
+	}
 	n.applyCommitted()
 }
 

@@ -12,8 +12,8 @@ using TestNames = std::vector<std::string_view>;
 using Sighted = std::pair<const SuiteCase*, const RuleSighting*>;
 
 TestNames tests_of_storage(RaftRule rule, Interruption interruption) {
-  if (interruption == Interruption::disk_error) return {"failed-write", "unwritten-change"};
   if (rule == RaftRule::one_vote) return {"forgotten-vote"};
+  if (interruption == Interruption::disk_error) return {"failed-write", "unwritten-change", "forgotten-vote"};
   if (rule == RaftRule::up_to_date_vote && interruption == Interruption::restart)
     return {"restart", "shorter-log", "older-log", "synced-compaction", "synced-truncation", "late-snapshot"};
   TestNames tests{"synced-write", "synced-compaction", "synced-truncation", "torn-write"};

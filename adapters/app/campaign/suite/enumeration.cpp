@@ -47,7 +47,8 @@ bool is_played_with(const ChosenVariant& variant, const SettingsChoice& choice, 
   if (choice.is_for_reads) return variant.needs.reads && !suite::is_basic(variant.test);
   if (suite::is_basic(variant.test)) return variant.is_named;
   // With the usual threshold, a snapshot may take more writes than a test can make.
-  if (choice.has_usual_numbers && variant.needs.snapshot && offer.compaction.empty()) return false;
+  if (choice.has_usual_numbers && variant.needs.snapshot && (offer.compaction.empty() || variant.needs.avoids_action))
+    return false;
   return variant.is_named || variant.position < choice.variants;
 }
 
@@ -132,7 +133,7 @@ std::string lack_of_system_for(const suite::Needs& needs, const SuiteOffer& offe
   if (offer.size_lacks.contains(needs.nodes)) return offer.size_lacks.at(needs.nodes);
   if (needs.commit_index && !offer.commit_index_lack.empty()) return offer.commit_index_lack;
   if (needs.snapshot && !offer.snapshot_lack.empty()) return offer.snapshot_lack;
-  if (needs.compaction && !offer.compaction_lack.empty()) return offer.compaction_lack;
+  if (needs.compaction && !needs.threshold_will_do && !offer.compaction_lack.empty()) return offer.compaction_lack;
   if (needs.reads && !offer.reads_lack.empty()) return offer.reads_lack;
   if (needs.follower_reads && !offer.follower_reads_lack.empty()) return offer.follower_reads_lack;
   if (needs.resending_clients && !offer.resend_lack.empty()) return offer.resend_lack;
@@ -215,6 +216,7 @@ SuiteCases enumerate_cases(const std::vector<ChosenVariant>& variants, const Sui
       const bool upgrades = needs.groups.contains("upgrade");
       const bool is_wanted = !upgrades || (offer.has_next_version && (!needs.rollback || offer.rollback_lack.empty()));
       if (!is_wanted && !variant.is_named) continue;
+      const bool uses_action = (needs.snapshot || needs.compaction) && !needs.avoids_action;
       if (turn > 0 && (!lack.empty() || !is_played_with(variant, choices[turn], offer))) continue;
       const std::size_t rank = variant.position + turn;
       by_rank.emplace(
@@ -222,7 +224,7 @@ SuiteCases enumerate_cases(const std::vector<ChosenVariant>& variants, const Sui
           SuiteCase{.test = variant.test,
                     .variant = variant.variant,
                     .restart = variant.restart.value_or(restart_at_turn(rank, variant, offer)),
-                    .compaction = needs.snapshot || needs.compaction ? offer.compaction : "",
+                    .compaction = uses_action ? offer.compaction : "",
                     .settings = settings_for(needs, choices[turn], offer),
                     .needs = needs,
                     .watches_files = needs.snapshot && offer.hides_snapshots && !offer.group_lacks.contains("disk"),

@@ -227,8 +227,9 @@ SuitePlanner::Runs SuitePlanner::runs_owed(const SuiteCase& one, const Problems&
   if (has_failed && !is_premise) return {.why_none = reports::DropReason::after_failure};
   if (has_suspect && !is_premise) return {.why_none = reports::DropReason::after_suspect};
   if (one.blame == Blame::suspected) return {needs_repeat(one) ? 1U : 0U, needs_control(one) ? 1U : 0U};
-  // Many a situation is a race, so a test that nothing has reached yet gets more tries.
-  const std::size_t most_misses = passes == 0 && !one.runs_alone && !one.is_undecided ? 3 : 2;
+  // Many a situation is a race, so a case without which its test cannot pass gets more tries.
+  const bool is_needed = passes == 0 || (!one.needs.situations.empty() && !one.is_minor());
+  const std::size_t most_misses = is_needed && !one.runs_alone && !one.is_undecided ? 3 : 2;
   const bool is_given_up = one.misses + 1 >= most_misses + one.wanted_passes;
   if (unexplained >= most_unexplained) return {.why_none = reports::DropReason::foreign_findings};
   if (one.blame != Blame::cleared || blocker != nullptr || is_given_up) return {};

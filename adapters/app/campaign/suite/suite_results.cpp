@@ -69,6 +69,7 @@ reports::SuiteVariant result_of_variant(const std::vector<const SuiteCase*>& cas
   reports::SuiteVariant best = std::ranges::min(results, {}, &reports::SuiteVariant::state);
   if (best.state == SuiteState::passed) best.detail = gap;
   best.facts = cases.front()->needs.facts;
+  if (const auto& rows = cases.front()->needs.situations; !rows.empty()) best.situation = &rows.front().situation();
   best.is_minor = cases.front()->is_minor();
   return best;
 }

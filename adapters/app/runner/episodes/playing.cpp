@@ -65,6 +65,7 @@ class EpisodeDriver final : public Generator::Node, public World, public std::en
     std::vector<NodeView> views = cluster_.view(now);
     player_.observe(views);
     if (cluster_.gate == nullptr) return;
+    if (cluster_.reader != nullptr) player_.see_situations(cluster_.reader->situation_tally());
     for (NodeView& view : views) {
       const auto age = cluster_.reader == nullptr ? std::nullopt : cluster_.reader->age_of_last_answer(view.name);
       if (age) view.sampled = world_.now() - *age;

@@ -27,7 +27,8 @@ TestMark::Kind kind_of_mark(const reports::SuiteTest& test, const SuiteCases& ca
   if (is_harmed && was_unexpected) return unconfirmed;
   if (test.state() == reports::SuiteState::known) return known;
   if (is_harmed) return harmed;
-  return test.state() == reports::SuiteState::passed ? passed : untested;
+  // The situation may have been missed by chance, which against a baseline only gets the warning about its variant.
+  return test.state() == reports::SuiteState::passed || test.lacks_only_situation() ? passed : untested;
 }
 
 }  // namespace
