@@ -30,7 +30,7 @@ ROOMS = {
     'adapters/live/agent': (('history', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/live/disk', PROCESS_GROUP), False),
     'adapters/live/remote': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/live/ssh',
                               'adapters/live/containers', PROCESS_GROUP, 'adapters/platform/read_file.hpp',
-                              'adapters/platform/toml_text.hpp', 'adapters/live/agent/wire/daemon_exit.hpp',
+                              'adapters/platform/toml_table.hpp', 'adapters/live/agent/wire/daemon_exit.hpp',
                               'adapters/live/agent/wire/clock_json.hpp', 'adapters/live/agent/wire/disk_json.hpp',
                               'adapters/live/agent/wire/traffic_json.hpp', 'adapters/live/agent/wire/hex.hpp',
                               'adapters/live/agent/wire/data_state.hpp', 'adapters/live/agent/wire/member_survey.hpp'), False),
@@ -39,7 +39,8 @@ ROOMS = {
     'adapters/live/members': (('history', 'adapters/live', 'adapters/live/http'), False),
     # Of etcd it uses the fence of locks.
     'adapters/systems': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/live/http', 'adapters/live/members', 'adapters/etcd',
-                          'adapters/wire/settings.hpp', 'adapters/platform/toml_text.hpp', 'adapters/platform/reference_row.hpp', PROCESS_GROUP), False),
+                          'adapters/wire/settings.hpp', 'adapters/platform/toml_text.hpp', 'adapters/platform/toml_table.hpp',
+                          'adapters/platform/reference_row.hpp', PROCESS_GROUP), False),
     'adapters/raft/core': (('history/base',), True),
     'adapters/raft/kv': (('history/base', 'adapters/raft/core'), True),
     'adapters/raft/storage': (('history/base', 'adapters/raft/core'), True),

@@ -472,16 +472,7 @@ Result<Description> read_with_variants(const std::string& text, const fs::path& 
 
 Result<Description> parse_description(const std::string& text, const fs::path& file, const Texts& chosen) {
   Reading reading;
-  try {
-    auto system = read_with_variants(utf8_text(text), file, chosen, reading);
-    if (reading.problems.empty()) return system;
-  } catch (const toml::parse_error& error) {
-    reading.complain(error.source(), without_escapes(error.description()));
-  }
-  std::vector<std::string> lines;
-  for (const auto& [at, problem] : reading.problems)
-    lines.push_back(fmt::format("{}:{}:{}: error: {}", file.string(), at.first, at.second, problem));
-  return Error::bad_input(join(lines, "\n"));
+  return reading.collect(file.string(), [&] { return read_with_variants(utf8_text(text), file, chosen, reading); });
 }
 
 Result<Description> read_description(const fs::path& given, const Texts& chosen) {

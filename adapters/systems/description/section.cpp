@@ -1,6 +1,6 @@
 #include "section.hpp"
 
-#include <fmt/ranges.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 
@@ -18,51 +18,6 @@ Allowed with(Allowed some, const Allowed& more) {
 
 bool is_plain_name(const std::string& name) {
   return name.find('.') == std::string::npos && placeholders_in("{" + name + "}") == Allowed{name};
-}
-
-std::string instead_of(std::string_view word, const std::vector<std::string>& known) {
-  if (known.empty()) return "there are none here";
-  const std::string_view near = nearest(word, std::vector<std::string_view>(known.begin(), known.end()));
-  return near.empty() ? fmt::format("known here: {}", fmt::join(known, ", ")) : fmt::format("did you mean '{}'?", near);
-}
-
-void Reading::complain(const toml::source_region& at, const std::string& problem) {
-  const std::pair place(std::max(at.begin.line, 1U), std::max(at.begin.column, 1U));
-  const auto [first, last] = problems.equal_range(place);
-  if (std::none_of(first, last, [&](const auto& known) { return known.second == problem; }))
-    problems.emplace(place, problem);
-}
-
-Section::~Section() {
-  if (table_ == nullptr) return;
-  for (const auto& [key, node] : *table_) {
-    if (std::ranges::count(asked_, key.str()) == 0)
-      reading_.complain(key.source(),
-                        fmt::format("unknown key '{}'; {}", escape_controls(key.str()), instead_of(key.str(), asked_)));
-  }
-}
-
-const toml::node* Section::find(std::string_view key) {
-  if (std::ranges::count(asked_, key) == 0) asked_.emplace_back(key);
-  return table_ == nullptr ? nullptr : table_->get(key);
-}
-
-std::vector<std::string> Section::keys() const {
-  std::vector<std::string> all;
-  if (table_ == nullptr) return all;
-  for (const auto& [key, node] : *table_) all.emplace_back(key.str());
-  return all;
-}
-
-void Section::complain(std::string_view key, const std::string& problem) {
-  const toml::node* at = find(key) != nullptr ? find(key) : table_;
-  reading_.complain(at == nullptr ? toml::source_region{} : at->source(), problem);
-}
-
-Section Section::section(std::string_view key) {
-  const toml::node* node = find(key);
-  if (node != nullptr && !node->is_table()) complain(key, fmt::format("{0} is a table: {0} = {{ … }}", key));
-  return {node == nullptr ? nullptr : node->as_table(), reading_};
 }
 
 std::string Section::text_of(const toml::node& node, std::string_view key, const Allowed& allowed) {
@@ -88,12 +43,6 @@ std::string Section::text_of(const toml::node& node, std::string_view key, const
 std::string Section::text(std::string_view key, const Allowed& allowed, std::string otherwise) {
   const toml::node* node = find(key);
   return node == nullptr ? std::move(otherwise) : text_of(*node, key, allowed);
-}
-
-bool Section::flag(std::string_view key, bool otherwise) {
-  const toml::node* node = find(key);
-  if (node != nullptr && !node->is_boolean()) complain(key, fmt::format("{} must be true or false", key));
-  return node == nullptr ? otherwise : node->value_or(otherwise);
 }
 
 Duration Section::duration(std::string_view key, Duration otherwise) {

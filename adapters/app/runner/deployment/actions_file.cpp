@@ -1,13 +1,12 @@
 #include "actions_file.hpp"
 
 #include <fmt/format.h>
-#include <toml++/toml.h>
 
 #include <algorithm>
 
 #include <faultline/text.hpp>
 
-#include "adapters/platform/toml_text.hpp"
+#include "adapters/platform/toml_table.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::runner {
@@ -15,73 +14,32 @@ namespace {
 
 constexpr std::array<std::string_view, 4> victim_words{"any", "leader", "follower", "cluster"};
 
-class ActionsReader {
- public:
-  explicit ActionsReader(std::string path) : path_(std::move(path)) {}
+ClusterAction read_action(std::string name, TomlTable keys) {
+  ClusterAction action{.name = std::move(name), .run = keys.verbatim("run"), .undo = keys.verbatim("undo")};
+  action.lasts = keys.duration("for", action.lasts);
+  action.limit = keys.duration("timeout", action.limit);
+  if (keys && action.run.empty()) keys.complain("", "this action needs `run`");
+  const auto* const on = std::ranges::find(victim_words, keys.verbatim("on", "any"));
+  if (on == victim_words.end()) keys.complain("on", "expected any, leader, follower or cluster");
+  action.on = static_cast<ClusterAction::On>(on - victim_words.begin());
+  return action;
+}
 
-  Result<ActionsFile> read(const toml::table& top) {
-    allow_keys(top, {"identify", "healthy", "logs", "parameters", "actions"});
-    ActionsFile file{
-        .healthy = text(top.get("healthy")), .logs = text(top.get("logs")), .identify = text(top.get("identify"))};
-    for (const auto& [name, value] : table(top.get("parameters"))) {
-      const bool is_ours = std::ranges::count(split("member host members hosts", ' '), name.str()) > 0;
-      if (is_ours || name.empty() || name.str().find_first_not_of("abcdefghijklmnopqrstuvwxyz_") != std::string::npos)
-        complain(value, "a parameter's name has only a to z and _, and is none of member, host, members and hosts");
-      file.parameters[std::string(name.str())] = text(&value);
-    }
-    for (const auto& [name, keys] : table(top.get("actions")))
-      file.actions.push_back(action(std::string(name.str()), keys));
-    if (file.actions.empty()) complain(top, "there is no action; add a table [actions.NAME] with `run`");
-    if (!problems_.empty()) return Error::bad_input(join(problems_, "\n"));
-    return file;
+ActionsFile read_actions(TomlTable top) {
+  ActionsFile file{
+      .healthy = top.verbatim("healthy"), .logs = top.verbatim("logs"), .identify = top.verbatim("identify")};
+  TomlTable parameters = top.table("parameters"), actions = top.table("actions");
+  for (const std::string& name : parameters.keys()) {
+    const bool is_ours = std::ranges::count(split("member host members hosts", ' '), name) > 0;
+    if (is_ours || name.empty() || name.find_first_not_of("abcdefghijklmnopqrstuvwxyz_") != std::string::npos)
+      parameters.complain(name,
+                          "a parameter's name has only a to z and _, and is none of member, host, members and hosts");
+    file.parameters[name] = parameters.verbatim(name);
   }
-
- private:
-  void complain(const toml::node& node, const std::string& problem) {
-    problems_.push_back(fmt::format("{}:{}: error: {}", path_, node.source().begin.line, problem));
-  }
-
-  void allow_keys(const toml::table& keys, const std::vector<std::string>& known) {
-    for (const auto& [key, node] : keys) {
-      if (std::ranges::count(known, key.str()) == 0)
-        complain(node, fmt::format("unknown key '{}'; the keys are {}", escape_controls(key.str()), join(known, ", ")));
-    }
-  }
-
-  const toml::table& table(const toml::node* node) {
-    static const toml::table nothing;
-    if (node != nullptr && !node->is_table()) complain(*node, "expected a table");
-    return node != nullptr && node->is_table() ? *node->as_table() : nothing;
-  }
-
-  std::string text(const toml::node* node) {
-    if (node != nullptr && !node->is_string()) complain(*node, "expected a string");
-    return node == nullptr ? "" : node->value_or("");
-  }
-
-  Duration duration(const toml::node* node, Duration usual) {
-    if (node == nullptr) return usual;
-    const auto parsed = parse_duration(node->value_or(""));
-    if (!parsed) complain(*node, R"(expected a duration, such as "10s")");
-    return parsed ? parsed.value() : usual;
-  }
-
-  ClusterAction action(std::string name, const toml::node& node) {
-    const toml::table& keys = table(&node);
-    allow_keys(keys, {"on", "run", "for", "undo", "timeout"});
-    ClusterAction read{.name = std::move(name), .run = text(keys.get("run")), .undo = text(keys.get("undo"))};
-    read.lasts = duration(keys.get("for"), read.lasts);
-    read.limit = duration(keys.get("timeout"), read.limit);
-    if (read.run.empty()) complain(node, "this action needs `run`");
-    const auto* const on = std::ranges::find(victim_words, keys.contains("on") ? text(keys.get("on")) : "any");
-    if (on == victim_words.end()) complain(*keys.get("on"), "expected any, leader, follower or cluster");
-    read.on = static_cast<ClusterAction::On>(on - victim_words.begin());
-    return read;
-  }
-
-  const std::string path_;
-  std::vector<std::string> problems_;
-};
+  for (const std::string& name : actions.keys()) file.actions.push_back(read_action(name, actions.table(name)));
+  if (file.actions.empty()) top.complain("", "there is no action; add a table [actions.NAME] with `run`");
+  return file;
+}
 
 bool uses_variable(const ActionsFile& file, const std::string& name) {
   const std::string plan = file.plan();
@@ -136,13 +94,13 @@ std::string ActionsFile::plan(Wording wording) const {
 }
 
 Result<ActionsFile> parse_actions_file(const std::string& path, const std::string& text,
-                                       const std::vector<std::string>& chosen,
-                                       const std::vector<std::string>& given) try {
-  auto file = ActionsReader(path).read(parse_toml(text, path));
+                                       const std::vector<std::string>& chosen, const std::vector<std::string>& given) {
+  TomlProblems problems;
+  auto file = problems.collect(path, [&]() -> Result<ActionsFile> {
+    const toml::table top = parse_toml(text, path);
+    return read_actions({&top, problems});
+  });
   return file ? with_choices(std::move(file).value(), path, chosen, given) : file;
-} catch (const toml::parse_error& error) {
-  return Error::bad_input(
-      fmt::format("{}:{}: error: {}", path, error.source().begin.line, escape_controls(error.description())));
 }
 
 }  // namespace faultline::runner

@@ -32,7 +32,7 @@ class Options(AsAUser):
         self.assertNotIn('rollout', self.said)
         self.expect(f'{kubectl} --with context=a,namespace=b', 64, 'nothing was touched')
         self.write('own.toml', '[actions.a]\nrun = "true"\nfor = 5\non = "boss"\nundoo = ""')
-        self.expect(f'{ONE} --actions-file own.toml', 64, "own.toml:5: error: unknown key 'undoo'.*:3: .*duration.*:4: .*leader")
+        self.expect(f'{ONE} --actions-file own.toml', 64, "own.toml:3:7: error: .*duration.*:4:6: .*leader.*:5:1: error: unknown key 'undoo'; did you mean 'undo'")
         self.assertFalse((self.folder / 'runs').exists())
 
     def test_an_undo_without_a_wait_is_shown_without_a_time_and_keeps_the_consent_of_version_0_3(self) -> None:

@@ -224,7 +224,7 @@ TEST(RemoteRun, WhatIsWrongWithAnInventoryIsSaidBeforeAnythingStarts) {
   };
   const auto wrong = run({});
   EXPECT_EQ(wrong.status, 64);
-  EXPECT_TRUE(mentions(wrong.errors, "nodes.toml:2:1: error: unknown key 'nodes.n1.addres'; did you mean 'address'?"))
+  EXPECT_TRUE(mentions(wrong.errors, "nodes.toml:2:1: error: unknown key 'addres'; did you mean 'address'?"))
       << wrong.errors;
   EXPECT_FALSE(fs::exists(folder / "runs"));
   std::ofstream(folder / "nodes.toml") << "[nodes.n1]\naddress = \"10.0.0.1\"\n";
