@@ -7,27 +7,41 @@
 #include <faultline/run.hpp>
 
 #include "adapters/platform/progress.hpp"
+#include "record/probe_goals.hpp"
 #include "record/progress_file.hpp"
 #include "results/run_directory.hpp"
 #include "run_plan.hpp"
 
 namespace faultline::runner {
 
-struct LiveRecord {
-  Result<RunResult> result;          // the error: no history was begun
-  std::optional<OnlineInfo> online;  // of a run that was checked online
-  std::vector<TestGoal> goals = {};  // of the probes
-  bool is_given_up = false;          // see OnUnseenWrites
-  std::string effect = {};           // see EffectEvidence
-  std::vector<Property> properties = {};
-};
-
 // Called before the first fault if the run has power losses and the disk supervisor does not see all writes, with the
 // reason. It returns whether the run is given up, because the caller has a configuration that works better.
 using OnUnseenWrites = std::function<bool(const std::string& reason)>;
 
-// The caller tears the target down.
-LiveRecord run_live(const RunConfig& config, const RunPlan& plan, live::Target& target, const RunDirectory& directory,
-                    Progress& console, ProgressFile& progress, const OnUnseenWrites& on_unseen_writes);
+// One run: what it is given, and what its parts (run_part.hpp) find and tell each other.
+struct LiveRun {
+  const RunConfig& config;
+  RunPlan plan;
+  live::Target& target;
+  const RunDirectory& directory;
+  Progress& console;
+  ProgressFile& progress;
+  OnUnseenWrites on_unseen_writes = {};
+
+  RecoveryPlan recovery = {};
+  ProbeRecord probes = {};
+  std::optional<OnlineInfo> online = {};  // of a run that was checked online
+  bool has_finding = false;               // of the nodes
+  bool is_examined = false;               // The nodes were examined at the end.
+  bool is_given_up = false;               // see OnUnseenWrites
+  std::optional<Error> lost = {};         // see Target::lost()
+  // A part may set these until it is destroyed: events of the nodes that the target does not see, and whether a progress
+  // line could overwrite a prompt.
+  std::function<std::vector<SystemEvent>(Instant)> take_other_events = {};
+  std::function<bool()> shares_terminal = {};
+};
+
+// Returns the history as far as it goes, or an error if none was begun. The caller tears the target down.
+Result<RunResult> run_live(LiveRun& run);
 
 }  // namespace faultline::runner

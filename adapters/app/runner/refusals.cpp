@@ -113,6 +113,27 @@ Result<void> refuse_unseen(live::Target& target, const live::EventBoard& events)
   return {};
 }
 
+// Of a package of which the target takes a part, the rest fails in the run, and is shown so.
+Result<void> check_availability(live::Target& target, const FaultConfig& faults, Progress& console) {
+  const auto unavailable = target.unavailable_faults();
+  for (const std::string& name : faults.set_up_for()) {
+    const auto package = find_package(name);
+    const std::string kind(package ? package.value()->kind : std::string_view(name));
+    if (const auto found = unavailable.find(kind); found != unavailable.end()) {
+      return Error::environment(fmt::format("the fault '{}' cannot be used here: {}", name, found->second),
+                                "choose others with --nemesis; `faultline doctor` lists those that work");
+    }
+    if (!package) continue;
+    const Answer answer = ask(target, *package.value(), faults);
+    if (!answer.reason) continue;
+    const std::string text = fmt::format("--nemesis {}: {}", name, answer.reason->message);
+    if (answer.is_no()) return Error::environment(text, answer.reason->remedy);
+    // A schedule has its own faults, so the share of a sample says nothing about it.
+    if (!faults.schedule) console.note(fmt::format("{} ({} of {} such faults)", text, answer.refused, Answer::asked));
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<void> refuse_impossible(const RunConfig& config) {
@@ -143,24 +164,11 @@ bool takes_every_fault_of(RunConfig config, const std::string& group) {
          ask(*target.value(), *find_package(group).value(), config.faults).refused == 0;
 }
 
-// Of a package of which the target takes a part, the rest fails in the run, and is shown so.
-Result<void> refuse_unavailable(live::Target& target, const FaultConfig& faults, Progress& console) {
-  const auto unavailable = target.unavailable_faults();
-  for (const std::string& name : faults.set_up_for()) {
-    const auto package = find_package(name);
-    const std::string kind(package ? package.value()->kind : std::string_view(name));
-    if (const auto found = unavailable.find(kind); found != unavailable.end()) {
-      return Error::environment(fmt::format("the fault '{}' cannot be used here: {}", name, found->second),
-                                "choose others with --nemesis; `faultline doctor` lists those that work");
-    }
-    if (!package) continue;
-    const Answer answer = ask(target, *package.value(), faults);
-    if (!answer.reason) continue;
-    const std::string text = fmt::format("--nemesis {}: {}", name, answer.reason->message);
-    if (answer.is_no()) return Error::environment(text, answer.reason->remedy);
-    // A schedule has its own faults, so the share of a sample says nothing about it.
-    if (!faults.schedule) console.note(fmt::format("{} ({} of {} such faults)", text, answer.refused, Answer::asked));
-  }
+Result<void> refuse_unavailable(live::Target& target, const RunConfig& config, Progress& console) {
+  if (config.system.is_running()) return {};
+  auto possible = check_availability(target, config.faults, console);
+  if (possible || !config.faults.is_sampled) return possible;
+  console.note(possible.error().message);
   return {};
 }
 

@@ -15,8 +15,8 @@ namespace faultline::runner {
 // Bad input: a package, a decision or an event of the schedule. Starts nothing.
 Result<void> refuse_impossible(const RunConfig& config);
 
-// REQUIRES: the target is set up.
-Result<void> refuse_unavailable(live::Target& target, const FaultConfig& faults, Progress& console);
+// A sampled fault is only noted. REQUIRES: the target is set up.
+Result<void> refuse_unavailable(live::Target& target, const RunConfig& config, Progress& console);
 // An error if the run has power losses, and the disk supervisor has missed writes that they would have to undo.
 // REQUIRES: the target is set up.
 Result<void> sees_all_writes(live::Target& target, const FaultConfig& faults);

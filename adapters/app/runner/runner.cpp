@@ -15,6 +15,7 @@
 #include "record/fault_goals.hpp"
 #include "record/landmarks.hpp"
 #include "record/run_info.hpp"
+#include "record/run_properties.hpp"
 #include "results/run_files.hpp"
 #include "targets.hpp"
 
@@ -94,11 +95,13 @@ Result<FinishedRun> execute_here(RunConfig config, const RunPlan& plan, const Ru
       "faultline: exiting at once; daemons and namespaces of this run may remain: `faultline doctor --heal` removes "
       "them\n");
   ProgressFile progress(directory.path(), config);
-  auto [ran, online, goals, is_given_up, effect, properties] =
-      run_live(config, plan, target, directory, console, progress, on_unseen_writes);
+  LiveRun run{config, plan, target, directory, console, progress, on_unseen_writes};
+  auto ran = run_live(run);
+  if (ran) input.goals = probe_goals(config, ran.value().history, run.probes);
+  if (ran) input.properties = run_properties(config, ran.value().history, run.probes);
   const auto versions = target.describe();
   RunRemarks remarks = target.remarks();
-  remarks.effect = effect;
+  remarks.effect = run.probes.effect;
   if (const auto* running = dynamic_cast<const live::RunningTarget*>(&target); running && config.deployment.acts()) {
     if (const std::string lack = running->state().lacks.members; !lack.empty())
       remarks.quorum = "unknown, so the cluster may have had no voter to spare; " + lack;
@@ -113,16 +116,14 @@ Result<FinishedRun> execute_here(RunConfig config, const RunPlan& plan, const Ru
   if (auto down = target.tear_down(); !down && !target.damage()) console.error(down.error().to_string());
   set_leftovers_notice("");
   live::mask_logs(directory.path());
-  if (is_given_up || !suits_hosts) {
+  if (run.is_given_up || !suits_hosts) {
     discard(directory);
     return suits_hosts ? ran.error() : suits_hosts.error();
   }
 
   auto history = std::make_unique<const History>(ran ? std::move(ran.value().history) : History());
   input.run = run_info(directory.path(), config, *history, with_program(config.system, versions), remarks);
-  input.online = std::move(online);
-  input.goals = std::move(goals);
-  input.properties = std::move(properties);
+  input.online = std::move(run.online);
   std::ranges::move(dropped_disk_faults(config.faults), std::back_inserter(input.goals));
   for (const TestGoal& missing : config.faults.missing) add_goal(input.goals, missing);
   if (config.writes_landmarks) {

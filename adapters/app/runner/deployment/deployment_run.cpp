@@ -4,15 +4,55 @@
 
 #include "adapters/platform/system.hpp"
 #include "earlier_divergence.hpp"
+#include "history/base/phrases.hpp"
+#include "workloads/service/service_watch.hpp"
 
 namespace faultline::runner {
+
+DeploymentRun::DeploymentRun(LiveRun& run) : run_(run) {
+  if (running_ != nullptr && config_.system.description)
+    console_.note("the run creates " + running_->describe().at("creates"));
+}
 
 bool DeploymentRun::expects_faults() const {
   return config_.deployment.acts() || config_.deployment.max_outage || !config_.faults.marks.empty();
 }
 
+bool DeploymentRun::compares_members() const {
+  return (config_.system.access.urls.size() > 1 || config_.system.access.follows_members) &&
+         run_.target.describe().contains(live::replica_summary_key);
+}
+
+Result<void> DeploymentRun::prepare() {
+  if (running_ == nullptr) return {};
+  announce();
+  run_.recovery.departed = [this] { return running_->departed(); };
+  if (auto claimed = claim(); !claimed) return claimed;
+  return plan_for_listed_members();
+}
+
+void DeploymentRun::announce() const {
+  const auto& described = config_.system.description;
+  console_.note(fmt::format("up to {} operations a second, on keys of its own under {}, which are removed in the end{}",
+                            config_.rate, running_->describe().at("key prefix"),
+                            described && !described->client.has_setup ? " if the client supports `delete`" : ""));
+  if (!described && compares_members() && !config_.system.access.skips_hashkv)
+    console_.note("the run ends with HashKV, which reads each member's whole database; --skip-hashkv leaves it out");
+  if (described && !described->checks.empty()) console_.note("[cluster] check is not used with --endpoints");
+}
+
+Result<void> DeploymentRun::plan_for_listed_members() {
+  const live::EndpointsOptions& access = config_.system.access;
+  if (!access.follows_members && running_->nodes().size() == access.urls.size()) return {};
+  console_.note("members: " + join(running_->nodes(), ", "));
+  auto workload = plan_workload(config_, running_->nodes().size());
+  if (!workload) return workload.error();
+  run_.plan.workload = std::move(workload).value();
+  return {};
+}
+
 Result<void> DeploymentRun::claim() {
-  if (running_ == nullptr || !expects_faults()) return {};
+  if (!expects_faults()) return {};
   const auto plan = running_->plan_keys();
   const auto& described = config_.system.description;
   const std::string& level = config_.check.consistency;
@@ -45,13 +85,11 @@ Result<void> DeploymentRun::claim() {
   return {};
 }
 
-void DeploymentRun::begin(Availability before, const std::filesystem::path& directory, std::function<void()> wake) {
+Result<void> DeploymentRun::begin(RunLoop& loop) {
   constexpr double most_keys_a_second = 50;
-  if (running_ == nullptr) return;
-  directory_ = directory;
+  if (running_ == nullptr) return {};
   record_.before = running_->state();
-  const bool needs_operator = config_.deployment.acts() || config_.deployment.max_outage;
-  if (!expects_faults()) return;
+  if (!expects_faults()) return {};
   notes_members_ = true;
   const double rate = config_.rate > 0 ? std::min(config_.rate, most_keys_a_second) : most_keys_a_second;
   if (key_plan_) {
@@ -59,11 +97,36 @@ void DeploymentRun::begin(Availability before, const std::filesystem::path& dire
     console_.note(fmt::format("to count lost writes, it also creates {} keys a second under {}, and removes them", rate,
                               key_plan_->prefix));
   }
-  if (needs_operator)
-    operator_ = std::make_unique<Operator>(config_, *running_, keys_, before, directory, std::move(wake));
+  if (!config_.deployment.acts() && !config_.deployment.max_outage) return {};
+  operator_ = std::make_unique<Operator>(config_, *running_, keys_, run_.recovery.before, run_.directory.path(),
+                                         [&live = loop.live] { live.interrupt(); });
+  loop.options.time_limit = Duration::max();
+  run_.recovery.waited = std::bind_front(&Operator::waited, operator_.get());
+  loop.plan.recovery = run_.recovery;
+  run_.take_other_events = std::bind_front(&Operator::take_events, operator_.get());
+  run_.shares_terminal = std::bind_front(&Operator::shares_terminal, operator_.get());
+  return {};
+}
+
+void DeploymentRun::see(const Event& event, Instant /*now*/) {
+  if (operator_) operator_->see(event);
+}
+
+Stop DeploymentRun::should_stop(Stop so_far, Instant /*now*/) {
+  if (!operator_) return so_far;
+  if (so_far != Stop::no || run_.has_finding) operator_->strike_no_more();
+  return operator_->is_done() ? Stop::settle : Stop::no;
 }
 
 std::vector<Event> DeploymentRun::take_notes(Instant now) {
+  std::vector<Event> notes = look_at_cluster(now);
+  // A fault that is withdrawn before the workload ends excuses nothing.
+  if (own_fault_ && (own_fault_->is_final || has_workload_ended_))
+    run_.recovery.watch->distrust(own_fault_->reason, own_fault_->since);
+  return notes;
+}
+
+std::vector<Event> DeploymentRun::look_at_cluster(Instant now) {
   std::vector<Event> notes = operator_ ? operator_->take_notes(console_) : std::vector<Event>();
   if (running_ == nullptr || now < next_look_) return notes;
   const bool is_first_look = next_look_ == Instant();
@@ -119,12 +182,9 @@ void DeploymentRun::look_for_own_fault(const live::ClusterState& state, Instant 
   }
 }
 
-std::optional<OwnFault> DeploymentRun::own_fault() const {
-  return own_fault_ && (own_fault_->is_final || has_workload_ended_) ? own_fault_ : std::nullopt;
-}
-
-std::vector<Event> DeploymentRun::finish() {
+std::vector<Event> DeploymentRun::finish(RunResult& result) {
   if (operator_) record_.operated = operator_->finish(console_);
+  if (record_.operated.failure) result.failure = record_.operated.failure;
   if (keys_.written_once) keys_.written_once->stop();
   keys_.lock.reset();
   return operator_ && config_.deployment.hosts ? operator_->take_notes(console_) : std::vector<Event>();
@@ -134,14 +194,19 @@ void DeploymentRun::require_comparison_after_divergence() {
   if (!config_.system.access.follows_members || config_.system.access.skips_hashkv) return;
   const auto gap = std::ranges::find(record_.unexamined, true, &live::Unexamined::hides_data);
   if (gap == record_.unexamined.end()) return;
-  if (const auto run = earlier_divergence(directory_, record_.after)) {
+  if (const auto run = earlier_divergence(run_.directory.path(), record_.after)) {
     gap->is_required = true;
     gap->reason =
         fmt::format("the members differed when they were last compared, in {}; {}", run->string(), gap->reason);
   }
 }
 
-std::vector<SystemEvent> DeploymentRun::conclude(const History& history, Instant now, ProbeRecord& probes) {
+std::vector<Event> DeploymentRun::conclude(const RunResult& result, Instant now) {
+  const History& history = result.history;
+  ProbeRecord& probes = run_.probes;
+  if (compares_members())
+    console_.note(
+        fmt::format("{}: {}", live::replica_summary_key, run_.target.describe().at(live::replica_summary_key)));
   const auto run_began = std::chrono::steady_clock::now() - now.time_since_epoch();
   record_.end = now;
   if (config_.deployment.runs_commands() || !config_.faults.marks.empty())
@@ -168,7 +233,9 @@ std::vector<SystemEvent> DeploymentRun::conclude(const History& history, Instant
   for (const SystemEvent& stall : system_events(history, SystemEvent::Kind::stalled)) {
     if (const auto explained = operator_ ? operator_->with_log(stall) : std::nullopt) events.push_back(*explained);
   }
-  return events;
+  std::vector<Event> notes;
+  for (const SystemEvent& event : events) notes.push_back(to_note(event));
+  return notes;
 }
 
 }  // namespace faultline::runner

@@ -4,7 +4,7 @@
 
 #include "member_changes.hpp"
 #include "operator.hpp"
-#include "record/probe_goals.hpp"
+#include "run_part.hpp"
 
 namespace faultline::runner {
 
@@ -15,41 +15,40 @@ struct OwnFault {
   bool is_final = false;  // otherwise it is withdrawn when the node is reached again
 };
 
-class DeploymentRun {
+class DeploymentRun final : public RunPart {
  public:
-  // The references outlive it.
-  DeploymentRun(const RunConfig& config, live::Target& target, Progress& console)
-      : config_(config), running_(dynamic_cast<live::RunningTarget*>(&target)), console_(console) {}
+  explicit DeploymentRun(LiveRun& run);
 
-  // Keeps other runs from striking the cluster until finish(). This comes before the first probe, since a run that watched
-  // the strikes of another would blame the cluster for them.
-  Result<void> claim();
-  // Called just before the workload begins. `before` is what the cluster served then. See Operator for `wake`.
-  void begin(Availability before, const std::filesystem::path& directory, std::function<void()> wake);
-  // Null unless an operator decides when the workload ends.
-  [[nodiscard]] Operator* active_operator() const { return operator_.get(); }
-  // Returns the new marks, and the changes of the members until end_workload().
-  std::vector<Event> take_notes(Instant now);
-  void end_workload() { has_workload_ended_ = true; }
-  // Returns only one that is final, or that lasts beyond the workload.
-  [[nodiscard]] std::optional<OwnFault> own_fault() const;
+  Result<void> prepare() override;
+  Result<void> begin(RunLoop& loop) override;
+  void enter(Phase phase) override { has_workload_ended_ = has_workload_ended_ || phase != Phase::main; }
+  void see(const Event& event, Instant now) override;
+  // Returns the new marks, and the changes of the members until the workload has ended.
+  std::vector<Event> take_notes(Instant now) override;
+  // An operator decides when the workload ends. After a finding it strikes no more.
+  Stop should_stop(Stop so_far, Instant now) override;
   // Waits for a command that still runs, and for an undo. Returns the notes of the faults that were healed meanwhile.
-  std::vector<Event> finish();
-  // After finish(): why the members' hosts could not be used.
-  [[nodiscard]] const std::optional<Error>& failure() const { return record_.operated.failure; }
-  // After the final checks: adds its goals and properties to `probes`, and returns its findings.
-  std::vector<SystemEvent> conclude(const History& history, Instant now, ProbeRecord& probes);
+  std::vector<Event> finish(RunResult& result) override;
+  // Adds its goals and properties to the run's probes, and returns its findings.
+  std::vector<Event> conclude(const RunResult& result, Instant now) override;
 
  private:
   [[nodiscard]] bool expects_faults() const;
+  [[nodiscard]] bool compares_members() const;
+  void announce() const;
+  // Keeps other runs from striking the cluster until finish(). This comes before the first probe, since a run that watched
+  // the strikes of another would blame the cluster for them.
+  Result<void> claim();
+  Result<void> plan_for_listed_members();
+  std::vector<Event> look_at_cluster(Instant now);
   void require_comparison_after_divergence();
   live::ClusterState with_failed_writes(live::ClusterState state, Instant now);
   void look_for_own_fault(const live::ClusterState& state, Instant now);
 
-  const RunConfig& config_;
-  live::RunningTarget* const running_;
-  Progress& console_;
-  std::filesystem::path directory_;
+  LiveRun& run_;
+  const RunConfig& config_ = run_.config;
+  Progress& console_ = run_.console;
+  live::RunningTarget* const running_ = dynamic_cast<live::RunningTarget*>(&run_.target);
   DeploymentRecord record_;
   MemberChanges changes_;
   std::optional<OwnFault> own_fault_;

@@ -20,6 +20,38 @@ bool has_blind_action(const RunConfig& config) {
   });
 }
 
+class MessageReading final : public RunPart {
+ public:
+  explicit MessageReading(live::Target& target) : target_(target) {}
+
+  Result<void> begin(RunLoop& loop) override {
+    reader_ = reader_of(target_);
+    if (target_.gate() != nullptr) target_.gate()->on_news([&live = loop.live] { live.interrupt(); });
+    return {};
+  }
+
+  void see(const Event& event, Instant /*now*/) override {
+    if (reader_ != nullptr) reader_->see(event);
+  }
+
+  std::vector<Event> take_notes(Instant now) override {
+    return reader_ != nullptr ? reader_->take_notes(now) : std::vector<Event>();
+  }
+
+  std::vector<Event> finish(RunResult& /*result*/) override {
+    if (target_.gate() != nullptr) target_.gate()->on_news({});
+    return {};
+  }
+
+  std::vector<Event> conclude(const RunResult& /*result*/, Instant now) override {
+    return reader_ != nullptr ? reader_->take_last_notes(now) : std::vector<Event>();
+  }
+
+ private:
+  live::Target& target_;
+  wire::Reader* reader_ = nullptr;
+};
+
 }  // namespace
 
 bool plays_tests(const FaultConfig& faults) {
@@ -61,5 +93,7 @@ Result<std::shared_ptr<wire::Reader>> open_reader(const RunConfig& config, const
 wire::Reader* reader_of(live::Target& target) {
   return target.gate() == nullptr ? nullptr : dynamic_cast<wire::Reader*>(target.gate()->reader());
 }
+
+std::unique_ptr<RunPart> read_messages(LiveRun& run) { return std::make_unique<MessageReading>(run.target); }
 
 }  // namespace faultline::runner

@@ -1,7 +1,7 @@
 // Whether a run reads the messages between its nodes, and with which Reader.
 #pragma once
 
-#include "adapters/app/runner/run_config.hpp"
+#include "adapters/app/runner/run_part.hpp"
 #include "adapters/wire/reader.hpp"
 
 namespace faultline::runner {
@@ -14,5 +14,7 @@ bool needs_gate(const RunConfig& config);
 Result<std::shared_ptr<wire::Reader>> open_reader(const RunConfig& config, const std::filesystem::path& run_directory);
 // Null if it has none. REQUIRES: the target is set up.
 wire::Reader* reader_of(live::Target& target);
+// Records what that reader finds, and wakes the run for each message at the gate. It does nothing without a gate.
+std::unique_ptr<RunPart> read_messages(LiveRun& run);
 
 }  // namespace faultline::runner

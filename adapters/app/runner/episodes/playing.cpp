@@ -5,6 +5,7 @@
 
 #include "adapters/live/gate/gate.hpp"
 #include "congestion.hpp"
+#include "message_reading.hpp"
 #include "nemesis/player/player.hpp"
 #include "sampling.hpp"
 #include "workloads/padding.hpp"
@@ -123,7 +124,43 @@ class EpisodeDriver final : public Generator::Node, public World, public std::en
   mutable bool has_news_ = false;
 };
 
+class EpisodePlaying final : public RunPart {
+ public:
+  explicit EpisodePlaying(LiveRun& run) : run_(run) {}
+
+  Result<void> begin(RunLoop& loop) override {
+    live::Target& target = run_.target;
+    PlayedCluster cluster{.nodes = target.nodes(),
+                          .spares = target.faults().spares(),
+                          .view = std::bind_front(&live::Target::view_nodes, &target),
+                          .gate = target.gate(),
+                          .request_status = std::bind_front(&live::Target::request_status, &target),
+                          .reader = reader_of(target)};
+    played_ =
+        play_episodes(run_.config, run_.plan.workload.clients, std::move(cluster), *run_.recovery.watch, *loop.world);
+    loop.plan.main = played_.generator;
+    loop.world = played_.world.get();
+    return {};
+  }
+
+  // An online check decides that by itself, since the user may want the run to continue.
+  Stop should_stop(Stop so_far, Instant /*now*/) override {
+    return run_.has_finding && !run_.config.check.is_online ? Stop::settle : so_far;
+  }
+
+  std::vector<Event> finish(RunResult& /*result*/) override {
+    played_ = {};
+    return {};
+  }
+
+ private:
+  LiveRun& run_;
+  PlayedEpisodes played_;
+};
+
 }  // namespace
+
+std::unique_ptr<RunPart> play_episodes(LiveRun& run) { return std::make_unique<EpisodePlaying>(run); }
 
 Duration longest_failover(const SystemConfig& system) {
   return system.failover_limit.value_or(service::notable_outage) + std::chrono::seconds(8);

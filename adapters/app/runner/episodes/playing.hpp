@@ -4,7 +4,7 @@
 #include <faultline/node_view.hpp>
 #include <faultline/world.hpp>
 
-#include "adapters/app/runner/run_config.hpp"
+#include "adapters/app/runner/run_part.hpp"
 #include "adapters/wire/reader.hpp"
 #include "workloads/service/service_watch.hpp"
 
@@ -29,6 +29,8 @@ struct PlayedEpisodes {
 // keeps its state in place and each of its answers must be used. The watch and the world outlive it.
 PlayedEpisodes play_episodes(const RunConfig& config, Generator workload, PlayedCluster cluster,
                              service::ServiceWatch& watch, World& world);
+// Has the run play them, instead of its main generator.
+std::unique_ptr<RunPart> play_episodes(LiveRun& run);
 
 // Whether the nodes get short timeouts and frequent snapshots for the Raft suite. The user's own flags may set others.
 inline bool is_tuned_for_suite(const SystemConfig& system) {

@@ -55,9 +55,8 @@ void ProgressFile::record(const Event& event) {
   }
 }
 
-void ProgressFile::tick(Instant now, std::optional<std::size_t> violations) {
+void ProgressFile::tick(Instant now) {
   now_ = now;
-  violations_ = violations;
   const Duration since = watch_.elapsed() - rated_;
   if (since >= rate_over) {
     const std::uint64_t done = ok_ + failed_ + info_;

@@ -32,7 +32,8 @@ class ProgressFile {
 
   void phase(std::string_view name);
   void record(const Event& event);
-  void tick(Instant now, std::optional<std::size_t> violations);
+  void tick(Instant now);
+  void count_violations(std::size_t violations) { violations_ = violations; }
   void checked(const CheckProgress& progress);
 
  private:

@@ -1,21 +1,25 @@
-// Marks: the user's own faults, as lines that are appended to a file while a run goes on. One thread.
-#pragma once
-
 #include <filesystem>
 #include <fstream>
 
-#include <faultline/event.hpp>
 #include <faultline/text.hpp>
 
+#include "parts.hpp"
+
 namespace faultline::runner {
+namespace {
 
-class Marks {
+class Marks final : public RunPart {
  public:
-  // The file need not exist yet. What it holds already is of another run.
-  explicit Marks(std::filesystem::path file) : file_(std::move(file)), read_(size()) {}
+  explicit Marks(std::filesystem::path file) : file_(std::move(file)) {}
 
-  // The whole lines since the last time, as notes for the history.
-  std::vector<Event> take(Instant now) {
+  // The file need not exist yet. What it holds already is of another run.
+  Result<void> begin(RunLoop& /*loop*/) override {
+    read_ = size();
+    return {};
+  }
+
+  // The whole lines since the last time.
+  std::vector<Event> take_notes(Instant now) override {
     constexpr std::size_t longest = 200;
     std::vector<Event> notes;
     if (now < next_look_) return notes;
@@ -42,8 +46,12 @@ class Marks {
   }
 
   std::filesystem::path file_;
-  std::uintmax_t read_;
+  std::uintmax_t read_ = 0;
   Instant next_look_{};
 };
+
+}  // namespace
+
+std::unique_ptr<RunPart> read_marks(std::filesystem::path file) { return std::make_unique<Marks>(std::move(file)); }
 
 }  // namespace faultline::runner

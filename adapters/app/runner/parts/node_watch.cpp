@@ -1,0 +1,46 @@
+#include <faultline/raft_invariants.hpp>
+#include <faultline/text.hpp>
+
+#include "adapters/live/secrets/masking.hpp"
+#include "history/base/phrases.hpp"
+#include "parts.hpp"
+
+namespace faultline::runner {
+namespace {
+
+class NodeWatch final : public RunPart {
+ public:
+  explicit NodeWatch(LiveRun& run) : run_(run) {}
+
+  std::vector<Event> take_notes(Instant now) override {
+    std::vector<Event> notes;
+    std::vector<SystemEvent> events = run_.target.take_events(now);
+    if (run_.take_other_events) std::ranges::move(run_.take_other_events(now), std::back_inserter(events));
+    for (const SystemEvent& event : events) {
+      notes.push_back(to_note(live::mask_event(event)));
+      notes.back().time = now;
+      const bool breaks_invariant = event.kind == SystemEvent::Kind::status && !invariants_.add(event).empty();
+      run_.has_finding = run_.has_finding || event.is_finding() || breaks_invariant;
+      if (event.excuse.empty() && event.kind == SystemEvent::Kind::exited)
+        run_.console.note(escape_controls(join(event.nodes, ", ") + " ended without being asked to: " + event.what));
+    }
+    return notes;
+  }
+
+  // A daemon may have ended since the loop last asked.
+  std::vector<Event> conclude(const RunResult& /*result*/, Instant now) override {
+    if (const auto facts = run_.target.describe(); run_.config.system.description && facts.contains("leader"))
+      run_.console.note("the leader was " + facts.at("leader"));
+    return take_notes(now);
+  }
+
+ private:
+  LiveRun& run_;
+  RaftInvariants invariants_;
+};
+
+}  // namespace
+
+std::unique_ptr<RunPart> watch_nodes(LiveRun& run) { return std::make_unique<NodeWatch>(run); }
+
+}  // namespace faultline::runner
