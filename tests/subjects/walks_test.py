@@ -31,7 +31,8 @@ class Walks(Rows):
 
     def test_a_node_that_differs_is_told_with_its_last_snapshot_and_restart(self):
         steps = 'kill:other+outgrow:other+settle+pause:partner+start:partner,compaction=snapshot'
-        self.assertRegex(self.walk(steps, '--set mistake=empty-snapshot', 1), r'(?s)sent (n.) a snapshot up to entry.*\1\s+was\s+last\s+killed')
+        self.walk(steps, '--set mistake=empty-snapshot --set leader-only=true', 1)  # No client sees the damage.
+        self.assertRegex(self.read('runs/latest/report.html'), r'sent (n.) a snapshot up to entry \d+\. \1 was last killed')
 
     def test_a_step_that_is_never_taken_is_no_pass(self):
         self.assertIn('it left out or gave up kill:spare', self.walk('restart:other+kill:spare', '', 2))

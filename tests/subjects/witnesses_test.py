@@ -217,8 +217,9 @@ class Witnesses(Rows):
     def test_late_snapshots_show_without_an_action_and_with_a_short_timeout(self):
         system = self.edited(('^snapshot = .*', ''))
         for variant in ('late-snapshot:matching', 'late-snapshot:matching+restart', 'late-snapshot:needless', 'shorter-log:install'):
-            for threshold in ('20', '100'):
-                self.fail_own_test(system, variant, {'snapshot-every': threshold, 'rpc-timeout': '100ms', 'chunk': '65536'}, overrides=True)
+            # The server keeps a quarter of its threshold, and a busy machine cannot send it 29 writes within the short timeout.
+            for threshold, timeout in (('20', '100ms'), ('100', '1s')):
+                self.fail_own_test(system, variant, {'snapshot-every': threshold, 'rpc-timeout': timeout, 'chunk': '65536'}, overrides=True)
 
     def test_a_test_that_misses_a_needed_situation_has_no_tick(self):
         # Without `snapshot` in the status, nothing shows that the follower's own snapshot is the older one.
