@@ -128,6 +128,7 @@ void joining_member(Scenario& t) {
     if (loses_leader) t.restart(first);
     if (is_cut_off || loses_leader) t.carry_on({first, a, b});
     t.age(member);
+    if (!is_cut_off && !loses_leader) t.wait(2.5);  // Its timer runs out before it hears of a leader.
   }
   t.end_join();
   t.await_catch_up(member, t.carry_on({first, a, b, member}));
@@ -215,7 +216,7 @@ Topic membership_tests() {
        .advice = "Look at what a node has stored before it is a voter, and at whether a leader resumes a catch-up.",
        .variants = {"restart", "snapshot+stored+restart", "messages-1+new-leader", "snapshot+messages-3+cut+restart"},
        .script = joining_member,
-       .harms = damage_or_stalls()},
+       .harms = any_harm()},
       {.name = "unwritten-change",
        .title = "A change that was not written has no effect",
        .failure = {"The cluster did not recover from a member change that was not written", no_recovery()},

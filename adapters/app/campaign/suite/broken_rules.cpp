@@ -41,13 +41,14 @@ TestNames tests_of(const RuleViolation& violation) {
               "overwritten-change",
               "removed-voter",
               "missed-change",
+              "joining-member",
               "unwritten-change"};
     case vote_majority: return {how.empty() ? "minority" : ""};
     case votes_of_its_term: return {"late-vote"};
     case up_to_date_vote:
       if (how == "late-append") return {"late-append", "late-catch-up", "shorter-log", "older-log"};
       if (how == "late-snapshot") return {"late-snapshot", "shorter-log", "older-log"};
-      if (!how.empty()) return {"older-log"};
+      if (!how.empty()) return {"older-log", "early-change"};
       // A voter that has not kept what it acknowledged compares the logs correctly, and breaks this rule all the same.
       return {"shorter-log", "older-log", "late-append", "late-catch-up", "late-snapshot"};
     case old_term_refused: return {how.empty() ? "old-leader" : ""};
