@@ -182,7 +182,9 @@ class Mechanism(WithStore):
 
     def test_slow_a_hunt_names_the_power_losses_that_it_could_not_inject(self):
         self.without_images()
-        self.expect(f'{self.HUNT} --without pause,rolling,clock,pressure,disk --budget 30s', 0, r'not tested: power, slow-sync, power losses at crash points \(.*mapped\s+shared.*✓ No finding in')
+        self.expect(f'{self.HUNT} --without pause,rolling,clock,pressure,disk --budget 30s', 0,
+                    r'not tested: power \(.*mapped shared.*cannot use disk images.*'
+                    r'not tested: slow-sync, power losses at crash points \(.*mapped shared.*✓ No finding in')
         self.expect(f'{self.HUNT}2 --nemesis kill,power --budget 40s', 2, r'not tested: power \(it could not be injected')
 
     def test_a_campaign_is_unknown_if_no_run_of_a_cell_could_inject_a_fault(self):
