@@ -38,11 +38,13 @@ void doubt_if_elected(Stage& stage, const NodeName& candidate, std::int64_t term
 }
 
 // The candidate's held request and its answer pass, and so do so many of its messages as the leader. Returns whether
-// that has happened.
-Stage::Condition pass_vote(Stage& stage, const NodeName& candidate, const NodeName& voter, int messages_as_leader) {
+// that has happened. `on_answer` sees the voter's messages.
+Stage::Condition pass_vote(Stage& stage, const NodeName& candidate, const NodeName& voter, int messages_as_leader,
+                           const std::function<void(const Message&)>& on_answer = {}) {
   const auto sent = std::make_shared<int>(0);
   const auto has_won = [=, &stage, term = stage.term(candidate)] { return stage.leads_term(candidate, term); };
   const auto fate = [=](const Message& message) {
+    if (message.from == voter && on_answer) on_answer(message);
     if (message.from != candidate || !has_won()) return Fate::pass;
     return ++*sent <= messages_as_leader ? Fate::pass : Fate::wait;
   };
@@ -121,8 +123,18 @@ void Scenario::try_to_win_vote(const Node& candidate, const Node& voter) {
   add([=](Stage& stage) {
     const std::int64_t term = stage.term(*candidate);
     if (stage.term(*voter) >= term) return stage.miss(fmt::format("{} was in term {} already", *voter, term));
-    stage.await(pass_vote(stage, *candidate, *voter, 0), stage.elections(0.5), [=, &stage](bool has_won) {
+    const auto has_refused = std::make_shared<bool>(false);
+    const auto on_answer = [has_refused](const Message& message) {
+      const RaftMessage* reply = message.meaning();
+      *has_refused = *has_refused || (reply != nullptr && reply->is_reply && reply->accepts == false);
+    };
+    stage.await(pass_vote(stage, *candidate, *voter, 0, on_answer), stage.elections(0.5), [=, &stage](bool has_won) {
       stage.filter().freeze();
+      // It has voted for itself, or its vote has come too late to count.
+      const bool may_have_voted =
+          stage.term(*voter) >= term && (!*has_refused || stage.status(*voter).role == "candidate");
+      if (!has_won && may_have_voted)
+        return stage.miss(fmt::format("{} entered term {}, but {} did not win it", *voter, term, *candidate));
       if (!has_won) return stage.tell(fmt::format("{} asks {} for its vote, and does not win.", *candidate, *voter));
       stage.state().elected_term = term;
       stage.tell(fmt::format("{} wins term {} with {}.", *candidate, term, *voter), stage.as_leader(*candidate));
