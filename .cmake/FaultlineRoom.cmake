@@ -3,7 +3,7 @@
 #   faultline_room(checker DEPENDS history)             library faultline::checker from ./*.cpp, public face ./faultline/
 #   faultline_room(base DIR base SOURCES_FROM . extra)  sources from the named folders, relative to DIR
 #   faultline_room(cli APART a.cpp+b.cpp)               these make a second batch, see FaultlineBatch.cmake
-#   faultline_room(redis TARGET DEPENDS live)           a system under test, which the command line links
+#   faultline_room(redis FEATURE DEPENDS cli_run)       the library with the value of a feature, which the whole program links
 #   faultline_room(history SANITIZED)                   a parser or the checker: it has sanitizers in the preset sanitized-core, too
 #   faultline_room(http ASIO)                           it includes Asio, which the quick build precompiles for it
 #   faultline_program(faultline main.cpp DEPENDS cli)   an executable from one file; its room is a library, so that tests reach it
@@ -42,7 +42,7 @@ function(faultline_room_level result)
 endfunction()
 
 function(faultline_room name)
-  cmake_parse_arguments(ROOM "EXPORTED;TARGET;HOT;LIGHT;WAITS;SANITIZED;ASIO" "DIR;EXCEPT" "SOURCES_FROM;DEPENDS;PRIVATE;APART" ${ARGN})
+  cmake_parse_arguments(ROOM "EXPORTED;FEATURE;HOT;LIGHT;WAITS;SANITIZED;ASIO" "DIR;EXCEPT" "SOURCES_FROM;DEPENDS;PRIVATE;APART" ${ARGN})
   get_filename_component(dir "./${ROOM_DIR}" ABSOLUTE)
   if(NOT ROOM_SOURCES_FROM)
     set(ROOM_SOURCES_FROM ".")
@@ -85,8 +85,8 @@ function(faultline_room name)
     target_link_libraries(${target} PUBLIC faultline::${dependency})
   endforeach()
   target_compile_features(${target} PUBLIC cxx_std_20)
-  if(ROOM_TARGET)
-    set_property(GLOBAL APPEND PROPERTY FAULTLINE_TARGETS ${name})
+  if(ROOM_FEATURE)
+    target_link_libraries(faultline_features INTERFACE faultline::${name})
   endif()
   if(ROOM_EXPORTED)
     set_property(GLOBAL APPEND PROPERTY FAULTLINE_EXPORTED ${target})

@@ -1,3 +1,4 @@
 find_package(fmt REQUIRED)
-faultline_room(nemesis EXPORTED LIGHT SANITIZED SOURCES_FROM . drawing episodes player shrinking stage steps steps/clocks steps/messages suite suite/scripts walks
-               APART player+stage+steps+suite walks DEPENDS workloads PRIVATE fmt::fmt)
+faultline_room(nemesis EXPORTED LIGHT SANITIZED SOURCES_FROM . drawing shrinking suite/episodes suite/player suite/scripts suite/stage
+                                                    suite/steps suite/steps/clocks suite/steps/messages suite/walks
+               APART suite/player+suite/stage+suite/steps+suite/scripts suite/walks DEPENDS workloads PRIVATE fmt::fmt)

@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-#include "episodes/situations.hpp"
+#include "episode_records.hpp"
 #include "strict.hpp"
 
 namespace faultline {

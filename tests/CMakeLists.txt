@@ -13,10 +13,13 @@ if(FAULTLINE_TESTS)
       history
       checker checker/proof checker/register checker/monitors checker/online checker/txn checker/weak checker/mvcc checker/cumulative
       checker/raft workloads nemesis reports
-      adapters/live adapters/live/clock adapters/live/disk adapters/live/remote adapters/sim adapters/sim/protocols adapters/etcd adapters/etcd/conformance
-      adapters/raft/core adapters/raft/storage adapters/raft/kv adapters/raft/gateway adapters/raft/host adapters/raft/daemon adapters/raft/sim
-      adapters/raft/control adapters/raft/disks adapters/redis adapters/maelstrom adapters/wire adapters/wire/formats
-      adapters/live/members adapters/systems adapters/app/runner adapters/app/serve adapters/cli adapters/app/suite adapters/app/testing
+      adapters/live adapters/live/clock adapters/live/disk adapters/etcd adapters/etcd/conformance
+      adapters/raft/core adapters/raft/storage adapters/raft/kv adapters/raft/gateway adapters/raft/host adapters/raft/daemon
+      adapters/raft/control adapters/raft/disks adapters/run adapters/cli adapters/testing
+      adapters/features/deployment/etcd adapters/features/deployment/remote adapters/features/deployment/run
+      adapters/features/maelstrom adapters/features/redis adapters/features/serve
+      adapters/features/simulator adapters/features/simulator/protocols adapters/features/simulator/raft adapters/features/stores
+      adapters/features/suite adapters/features/suite/messages adapters/features/suite/messages/formats
       browser campaigns hosts kernel kubernetes triage fuzz launcher readme tidy install scenarios mutants subjects release tiers)
     if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|aarch64)$" OR NOT folder MATCHES "live/(clock|disk)")
       add_subdirectory(${folder})
@@ -25,7 +28,7 @@ if(FAULTLINE_TESTS)
 endif()
 if(FAULTLINE_BENCH AND NOT FAULTLINE_TESTS)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
-  add_subdirectory(adapters/sim/protocols)
+  add_subdirectory(adapters/features/simulator/protocols)
 endif()
 if(FAULTLINE_BENCH AND EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/bench/CMakeLists.txt")
   add_subdirectory(bench)

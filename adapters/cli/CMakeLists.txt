@@ -4,36 +4,21 @@ faultline_room(cli_check EXPORTED LIGHT SANITIZED SOURCES_FROM . check check/rea
                PRIVATE fmt::fmt tomlplusplus::tomlplusplus
                        $<BUILD_INTERFACE:nlohmann_json::nlohmann_json> $<BUILD_INTERFACE:Boost::headers>)
 target_include_directories(faultline_cli_check PRIVATE ../live)
-
-# The simulator with its verbs, for any target.
-faultline_room(sim EXPORTED WAITS SOURCES_FROM sim shrink DEPENDS cli_check simulator PRIVATE fmt::fmt $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
-if(FAULTLINE_PARTS STREQUAL "libraries")
+if(NOT FAULTLINE_PARTS STREQUAL "all")
   return()
-elseif(FAULTLINE_PARTS STREQUAL "portable")
-  faultline_program(faultline main/portable.cpp DEPENDS sim raft_sim protocols FIRST ${FAULTLINE_FAST_ROOMS})
-  return()
-elseif(FAULTLINE_TESTS)
-  faultline_program(faultline-portable main/portable.cpp UNINSTALLED DEPENDS sim raft_sim protocols)
 endif()
 
 # What a live run needs.
-get_property(targets GLOBAL PROPERTY FAULTLINE_TARGETS)
-faultline_room(cli_run ASIO WAITS SOURCES_FROM run targets
-               DEPENDS cli_check runner ${targets}
-               PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
-
-# The other verbs: campaigns, those that set a system up, and those that take a recorded run of either world.
-faultline_room(cli ASIO WAITS SOURCES_FROM recorded reproduce campaign suite maelstrom reference setup DEPENDS cli_run campaign triage sim raft_sim protocols serve
+faultline_room(cli_run ASIO WAITS SOURCES_FROM run targets DEPENDS cli_check runner etcd raft_control
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
 
 set_source_files_properties(main/heap.cpp PROPERTIES COMPILE_DEFINITIONS $<$<BOOL:${FAULTLINE_SANITIZE}>:FL_LINKS_SANITIZERS>)
-faultline_program(faultline "main/faultline.cpp;main/heap.cpp" UNINSTALLED DEPENDS cli PRIVATE ${FAULTLINE_HEAP}
+faultline_program(faultline "main/faultline.cpp;main/heap.cpp" UNINSTALLED DEPENDS cli_run features PRIVATE ${FAULTLINE_HEAP}
                   FIRST ${FAULTLINE_FAST_ROOMS})
 faultline_program(faultline-run "main/run.cpp;main/heap.cpp" UNINSTALLED FIRST history checker workloads etcd_codec DEPENDS cli_run
                   PRIVATE ${FAULTLINE_HEAP})
-faultline_program(faultline-local "main/run.cpp;main/built_in_only.cpp;main/heap.cpp" UNINSTALLED FIRST history checker workloads etcd_codec
+faultline_program(faultline-local "main/run.cpp;main/heap.cpp" UNINSTALLED FIRST history checker workloads etcd_codec
                   DEPENDS cli_run PRIVATE ${FAULTLINE_HEAP})
-set_target_properties(faultline-local faultline_cli_run PROPERTIES FAULTLINE_BUILT_IN_ONLY ON)
 faultline_program(faultline-check "main/check.cpp;main/heap.cpp" UNINSTALLED FIRST history checker base DEPENDS cli_check PRIVATE ${FAULTLINE_HEAP})
 
 function(faultline_install_as target name)

@@ -10,8 +10,8 @@
 #include <optional>
 #include <string>
 
-#include "adapters/app/options/settings.hpp"
-#include "adapters/app/runner/results/run_directory.hpp"
+#include "adapters/options/settings.hpp"
+#include "adapters/run/results/run_directory.hpp"
 #include "console.hpp"
 
 namespace faultline::cli {

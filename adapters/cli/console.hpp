@@ -11,7 +11,7 @@
 
 #include <faultline/report.hpp>
 
-#include "adapters/app/options/settings.hpp"
+#include "adapters/options/settings.hpp"
 #include "adapters/platform/progress.hpp"
 #include "adapters/platform/system.hpp"
 

@@ -10,9 +10,9 @@
 #include <cstdlib>
 #include <exception>
 
-#include "adapters/app/options/command_line.hpp"
-#include "adapters/app/options/suggestions.hpp"
-#include "adapters/app/options/units.hpp"
+#include "adapters/options/command_line.hpp"
+#include "adapters/options/suggestions.hpp"
+#include "adapters/options/units.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "commands.hpp"
 #include "quick_build.hpp"

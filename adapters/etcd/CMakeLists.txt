@@ -1,5 +1,5 @@
 find_path(PROTOZERO_INCLUDE_DIR protozero/pbf_reader.hpp REQUIRED)
-faultline_room(etcd ASIO TARGET LIGHT SOURCES_FROM . control grpc releases running DEPENDS etcd_codec http members
+faultline_room(etcd ASIO LIGHT SOURCES_FROM . control grpc releases DEPENDS etcd_codec http
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json simdjson::simdjson)
 target_include_directories(faultline_etcd SYSTEM PRIVATE ${PROTOZERO_INCLUDE_DIR})
 

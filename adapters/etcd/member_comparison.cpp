@@ -9,7 +9,7 @@
 #include <faultline/etcd/probe.hpp>
 #include <faultline/text.hpp>
 
-#include "adapters/live/members/member_comparison.hpp"
+#include "adapters/live/replicas/member_comparison.hpp"
 #include "ask_object.hpp"
 #include "history/base/sha256.hpp"
 #include "key_range.hpp"

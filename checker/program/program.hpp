@@ -1,5 +1,5 @@
 // Model programs: a model in any language, which answers one line of JSON with another. docs/checking/model-programs.md
-// defines the lines. This side is pure, and adapters/app/model has the process. One thread; not installed.
+// defines the lines. This side is pure, and adapters/run/model_program has the process. One thread; not installed.
 //
 // A program that breaks the protocol or contradicts itself gives an Error, never a verdict. To find contradictions, the
 // verifier remembers none of the search's answers: it asks a new process, and each answer is compared with the earlier.

@@ -1,4 +1,4 @@
-// What the sampling of patterns shares with nemesis/episodes. Private to nemesis/.
+// What the sampling of patterns shares with nemesis/suite/episodes. Private to nemesis/.
 #pragma once
 
 #include <faultline/episodes.hpp>

@@ -7,8 +7,8 @@
 
 #include <algorithm>
 
-#include "episodes/episode_sentence.hpp"
-#include "episodes/situations.hpp"
+#include "nemesis/episode_records.hpp"
+#include "nemesis/suite/episodes/episode_sentence.hpp"
 #include "victims.hpp"
 
 namespace faultline {

@@ -4,7 +4,7 @@
 
 #include <ctime>
 
-#include "adapters/wire/reader.hpp"
+#include "adapters/features/suite/messages/reader.hpp"
 
 namespace {
 

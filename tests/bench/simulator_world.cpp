@@ -2,7 +2,7 @@
 #include <ctime>
 
 #include "simulator_figures.hpp"
-#include "toy.hpp"
+#include "tests/adapters/features/simulator/toy.hpp"
 
 namespace faultline::bench {
 namespace {

@@ -8,7 +8,7 @@
 #include <cstdlib>
 #include <thread>
 
-#include "tests/adapters/app/testing/planted_races.hpp"
+#include "tests/adapters/testing/planted_races.hpp"
 
 namespace {
 

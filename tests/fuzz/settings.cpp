@@ -1,5 +1,5 @@
 // The reader of configurations (run.toml). It takes a path, so the bytes go into a file in memory.
-#include "adapters/app/options/settings.hpp"
+#include "adapters/options/settings.hpp"
 
 #include <sys/mman.h>
 #include <unistd.h>

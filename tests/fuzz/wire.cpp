@@ -1,8 +1,8 @@
-#include "adapters/wire/formats/built_in.hpp"
-#include "adapters/wire/formats/grpc/protobuf.hpp"
+#include "adapters/features/suite/messages/formats/built_in.hpp"
+#include "adapters/features/suite/messages/formats/grpc/protobuf.hpp"
 #include "fuzz.hpp"
 #include "history/bytes/unicode.hpp"
-#include "tests/adapters/wire/formats/capture.hpp"
+#include "tests/adapters/features/suite/messages/formats/capture.hpp"
 
 namespace faultline::fuzz {
 namespace {

@@ -1,4 +1,4 @@
-// Causes from logs. tests/adapters/systems/causes_test.py has the forms that real programs print on this machine.
+// Causes from logs. tests/adapters/features/stores/causes_test.py has the forms that real programs print on this machine.
 #include <faultline/node_cause.hpp>
 
 #include <gtest/gtest.h>

@@ -38,7 +38,7 @@ class InPlace(InService):
 
     def start_described_raft(self, plant):
         for n in HOSTS:
-            self.put(n, '/opt/server.py', (ROOT / 'tests/adapters/systems/pyraft/server.py').read_text())
+            self.put(n, '/opt/server.py', (ROOT / 'tests/adapters/features/stores/pyraft/server.py').read_text())
         peers = ' '.join(f'10.78.0.{n}:2380/10.77.0.{n}:2379' for n in HOSTS)
         self.start_store(f'env PLANT={plant} python3 /opt/server.py {{n}} 10.77.0.{{n}}:2379 /var/lib/store {peers}')
         for n in HOSTS:

@@ -44,7 +44,7 @@ class StatefulSet(OnKubernetes):
         self.expect(f'{RUN} --actions delete-pod', 1, 'cause: stalled: a member does not come back; log says: .*(already been bootstrapped|log corrupted)')
 
     def test_the_actions_and_the_cron_job_of_version_0_3_pass(self) -> None:
-        released = ROOT / 'tests/adapters/cli/deployments/released'
+        released = ROOT / 'tests/adapters/features/deployment/etcd/released'
         self.deploy()
         self.expect(f'{RUN.replace("file kubectl", f"file {released}/kubectl.toml")} --recovers-within 3m --verbose', 0,
                     'The actions succeed 4 of 4')

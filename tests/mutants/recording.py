@@ -88,7 +88,7 @@ def nanoseconds_of(text: str | None) -> int | None:
 
 
 def write(file: Path, scenario: dict) -> None:
-    """As `faultline shrink --save` does (adapters/cli/sim/scenario.hpp): a line for each option and decision."""
+    """As `faultline shrink --save` does (adapters/features/simulator/commands/scenario.hpp): a line for each option and decision."""
     def compact(value) -> str:
         return json.dumps(value, separators=(",", ":"), ensure_ascii=False)
 

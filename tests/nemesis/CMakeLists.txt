@@ -1,2 +1,2 @@
 faultline_tests(nemesis DEPENDS nemesis)
-add_subdirectory(player)
+add_subdirectory(suite)

@@ -7,8 +7,8 @@
 
 #include <set>
 
-#include "player/options.hpp"
 #include "scripted_port.hpp"
+#include "suite/options.hpp"
 
 namespace faultline::composing {
 namespace {

@@ -56,7 +56,7 @@ class Guide(AsAUser):
 
     def test_the_quoted_code_is_that_of_the_example(self) -> None:
         [code] = re.findall(r'^```go\n(.*?)^```', ''.join(page.read_text() for page in CHAPTERS), re.S | re.M)
-        self.assertIn(code, (ROOT / 'adapters/systems/examples/etcd-raft/storage.go').read_text())
+        self.assertIn(code, (ROOT / 'adapters/features/stores/examples/etcd-raft/storage.go').read_text())
 
     def test_the_failure_in_the_readme_is_one_that_the_guide_shows(self) -> None:
         [shown] = re.findall(r'^!\[.*\]\(docs/(.*)\)', (ROOT / 'README.md').read_text(), re.M)

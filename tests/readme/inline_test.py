@@ -10,7 +10,7 @@ PAGES = [ROOT / 'README.md', *sorted((ROOT / 'docs').rglob('*.md'))]
 
 # Commands that need what another test sets up. The file must contain each word of the line.
 RUN_BY = {
-    'tests/adapters/systems/catalogue_test.py': ['faultline campaign tests/campaigns/findings.toml', 'faultline campaign tests/campaigns/observed.toml'],
+    'tests/adapters/features/stores/catalogue_test.py': ['faultline campaign tests/campaigns/findings.toml', 'faultline campaign tests/campaigns/observed.toml'],
     'tests/adapters/cli/etcd_releases_test.py': ['tests/subjects/etcd/snapshot_order.py'],
     'tests/install/bare-root': ['tests/install/static-archive'],
     'tests/launcher/launcher_test.sh': ['faultline --from-package', 'faultline --optimised', 'faultline --quick'],

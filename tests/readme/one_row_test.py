@@ -24,7 +24,7 @@ def main():
     root, build = (Path(name).resolve() for name in sys.argv[1:3])
     patch = Mutant(name='row', path=Path(__file__), kind='', section='', breaks='', detectors=[], real='', preset='', budget=0, options={},
                    files={'workloads/workload.cpp': [Hunk(1, [TABLE], [TABLE, ROW])],
-                          'adapters/app/options/option_tables.cpp': [Hunk(1, [SECTION], [SECTION, OPTION])]})
+                          'adapters/options/option_tables.cpp': [Hunk(1, [SECTION], [SECTION, OPTION])]})
     program = Builder(root, build, jobs=1, quick=True).build('faultline', patch)
     with tempfile.TemporaryDirectory() as folder:
         environment = {**os.environ, 'FAULTLINE_STATE': f'{folder}/state', 'PATH': f'{build}/bin:{os.environ["PATH"]}'}

@@ -156,7 +156,7 @@ class Deterministic(AsAUser):
             self.assertFalse((self.folder / '.cache').exists())
 
     def test_a_broken_invariant_is_found_and_repeats(self):
-        self.write('brittle.py', (ROOT / 'tests/adapters/systems/brittle.py').read_text())
+        self.write('brittle.py', (ROOT / 'tests/adapters/features/stores/brittle.py').read_text())
         self.write('s.toml', '[node]\nstart = ["python3", "brittle.py", "{name}", "{client}", "/run/shared"]\nenvironment.PLANT = "two-leaders"\n'
                              'status = { http = "GET /status", role = "/role", term = "/term" }\n'
                              '[client.http]\nread = { request = "GET /{key}", absent = 404 }\nwrite = { request = "PUT /{key}", body = "{value}" }\n')

@@ -1,1 +1,1 @@
-faultline_tests(scenarios DEPENDS cli raft_sim TIMEOUT 600)
+faultline_tests(scenarios DEPENDS features TIMEOUT 600)

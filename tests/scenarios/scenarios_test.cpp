@@ -1,6 +1,6 @@
 // Every file of this folder is a run that must come out as it says. Most are scripts of planted bugs (tests/mutants), which the tree as it
 // is passes; others were failures once, saved by `faultline shrink --save`, and pass since.
-#include "adapters/cli/sim/scenario.hpp"
+#include "adapters/features/simulator/commands/scenario.hpp"
 #include "tests/support/offer_the_raft.hpp"
 
 #include <gtest/gtest.h>

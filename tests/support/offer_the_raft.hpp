@@ -3,6 +3,6 @@
 
 #include <faultline/raft/sim/simulation.hpp>
 
-#include "adapters/cli/sim/targets.hpp"
+#include "adapters/features/simulator/commands/targets.hpp"
 
 inline const bool the_raft_is_offered = (faultline::cli::offer_simulated({faultline::raft::sim::target()}), true);

@@ -77,10 +77,10 @@ class Extended(AsAUser):
         calls = self.calls(f'.ci/catalogue {self.folder}/prefix')
         installed = set().union(*(packages_by_group()[group] for group in ['run', *calls[0].split()[1:]]))
         installed |= {call.split()[-1].partition('=')[0] + ' (conda-forge)' for call in calls if call.startswith('micromamba ')}
-        jars = tomllib.loads((ROOT / 'adapters/systems/catalogue/cassandra/system.toml').read_text())['needs']['cassandra']
+        jars = tomllib.loads((ROOT / 'adapters/features/stores/catalogue/cassandra/system.toml').read_text())['needs']['cassandra']
         self.assertRegex(calls[-1], f'^mvn .*/cassandra/pom.xml .*-DoutputDirectory={os.path.dirname(jars["files"][0])}$')
         installed.add(jars['package'])
-        needs = [need['package'] for path in ROOT.glob('adapters/systems/catalogue/*/system.toml')
+        needs = [need['package'] for path in ROOT.glob('adapters/features/stores/catalogue/*/system.toml')
                  for need in tomllib.loads(path.read_text())['needs'].values()]
         self.assertGreater(len(needs), 15)
         self.assertEqual([need for need in needs if installed.isdisjoint(need.split(' or '))], [])

@@ -1,11 +1,11 @@
 // Which file calls a confirmation strikes, and at which of them it aims its further runs.
-#include "adapters/app/triage/call_sweep.hpp"
+#include "adapters/features/campaign/triage/call_sweep.hpp"
 
 #include <faultline/formats.hpp>
 
 #include <gtest/gtest.h>
 
-#include "nemesis/episodes/situations.hpp"
+#include "nemesis/episode_records.hpp"
 
 namespace faultline::triage::call_sweep_test {
 namespace {

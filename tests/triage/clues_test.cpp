@@ -1,10 +1,10 @@
 // What a page quotes from the logs and the thread dumps of a run.
-#include "adapters/app/runner/account/clues.hpp"
+#include "adapters/run/account/clues.hpp"
 
 #include <gtest/gtest.h>
 
 #include "adapters/live/diagnosis/equal_stacks.hpp"
-#include "nemesis/episodes/situations.hpp"
+#include "nemesis/episode_records.hpp"
 
 namespace faultline::clues_test {
 namespace {

@@ -1,5 +1,5 @@
 // A divergence names a key and its values only if the reads after it prove that the replicas differ in it.
-#include "adapters/app/runner/account/differing_key.hpp"
+#include "adapters/run/account/differing_key.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,9 +1,9 @@
-#include "adapters/app/triage/rules/episode_shrinker.hpp"
+#include "adapters/features/campaign/triage/rules/episode_shrinker.hpp"
 
 #include <gtest/gtest.h>
 
-#include "nemesis/episodes/sampler.hpp"
-#include "tests/nemesis/player/options.hpp"
+#include "nemesis/suite/episodes/sampler.hpp"
+#include "tests/nemesis/suite/options.hpp"
 
 namespace faultline::triage {
 namespace {

@@ -7,9 +7,9 @@
 #include <filesystem>
 #include <fstream>
 
-#include "adapters/app/campaign/hunt/activity.hpp"
-#include "adapters/app/campaign/moved_pages.hpp"
-#include "nemesis/episodes/episode_sentence.hpp"
+#include "adapters/features/campaign/moved_pages.hpp"
+#include "adapters/features/suite/hunt/activity.hpp"
+#include "nemesis/suite/episodes/episode_sentence.hpp"
 #include "reports/stored/test_steps.hpp"
 
 namespace faultline::campaign {

@@ -3,8 +3,8 @@
 
 #include <faultline/outcome.hpp>
 
-#include "adapters/app/campaign/ledger/earlier.hpp"
-#include "adapters/app/campaign/ledger/triage.hpp"
+#include "adapters/features/campaign/ledger/earlier.hpp"
+#include "adapters/features/campaign/ledger/triage.hpp"
 
 namespace faultline::campaign {
 namespace {

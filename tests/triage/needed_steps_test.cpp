@@ -1,6 +1,6 @@
-#include "adapters/app/triage/rules/needed_steps.hpp"
+#include "adapters/features/campaign/triage/rules/needed_steps.hpp"
 
-#include "tests/nemesis/player/toy_cluster.hpp"
+#include "tests/nemesis/suite/toy_cluster.hpp"
 
 namespace faultline::triage {
 namespace {

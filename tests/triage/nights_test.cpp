@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "adapters/app/campaign/ledger/tally.hpp"
+#include "adapters/features/campaign/ledger/tally.hpp"
 #include "reports/text/tested_programs.hpp"
 
 namespace faultline::campaign {

@@ -6,7 +6,7 @@
 #include <cmath>
 #include <map>
 
-#include "adapters/app/triage/rules/recurrence.hpp"
+#include "adapters/features/campaign/triage/rules/recurrence.hpp"
 
 namespace faultline::triage {
 namespace {

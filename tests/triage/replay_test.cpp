@@ -1,4 +1,4 @@
-#include "adapters/app/triage/replay.hpp"
+#include "adapters/features/campaign/triage/replay.hpp"
 
 #include <gtest/gtest.h>
 

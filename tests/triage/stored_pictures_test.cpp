@@ -1,5 +1,5 @@
 // Which stored picture stands under a finding of a campaign.
-#include "adapters/app/campaign/stored_pictures.hpp"
+#include "adapters/features/campaign/stored_pictures.hpp"
 
 #include <gtest/gtest.h>
 

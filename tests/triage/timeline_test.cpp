@@ -7,10 +7,10 @@
 
 #include <unistd.h>
 
-#include "adapters/app/runner/record/run_info.hpp"
-#include "adapters/app/triage/finding_file.hpp"
-#include "nemesis/episodes/situations.hpp"
-#include "reproduce/conversion.hpp"
+#include "adapters/features/campaign/commands/reproduce/conversion.hpp"
+#include "adapters/features/campaign/triage/finding_file.hpp"
+#include "adapters/run/record/run_info.hpp"
+#include "nemesis/episode_records.hpp"
 
 namespace faultline {
 namespace {

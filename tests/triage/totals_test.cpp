@@ -7,10 +7,10 @@
 #include <chrono>
 #include <string>
 
-#include "adapters/app/campaign/hunt/hunt_state.hpp"
-#include "adapters/app/campaign/ledger/triage.hpp"
-#include "adapters/app/campaign/suite/blame.hpp"
-#include "adapters/cli/reference/finding_classes.hpp"
+#include "adapters/features/campaign/ledger/triage.hpp"
+#include "adapters/features/setup/reference/finding_classes.hpp"
+#include "adapters/features/suite/hunt/hunt_state.hpp"
+#include "adapters/features/suite/planning/blame.hpp"
 #include "reports/campaign/campaign_words.hpp"
 #include "reports/finding_title.hpp"
 #include "reports/words.hpp"

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "adapters/app/options/units.hpp"
+#include "adapters/options/units.hpp"
 #include "adapters/platform/memory_left.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "checker/hinges.hpp"

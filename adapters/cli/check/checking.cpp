@@ -9,10 +9,10 @@
 #endif
 
 #include <faultline/consistency.hpp>
-#include "adapters/app/model/command.hpp"
-#include "adapters/app/options/units.hpp"
+#include "adapters/options/units.hpp"
 #include "adapters/platform/memory_left.hpp"
 #include "adapters/platform/spelling.hpp"
+#include "adapters/run/model_program/command.hpp"
 #include "checker/cumulative/cumulative.hpp"
 #include "choose_model.hpp"
 #include "fields_option.hpp"

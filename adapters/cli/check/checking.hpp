@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "adapters/app/options/settings.hpp"
+#include "adapters/options/settings.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "console.hpp"
 #include "history/mapping/layout.hpp"

@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "adapters/app/options/settings.hpp"
+#include "adapters/options/settings.hpp"
 
 namespace faultline::cli {
 

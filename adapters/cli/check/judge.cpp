@@ -9,7 +9,7 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "adapters/app/options/units.hpp"
+#include "adapters/options/units.hpp"
 #include "adapters/platform/spelling.hpp"
 
 extern char** environ;

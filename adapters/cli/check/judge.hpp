@@ -9,10 +9,10 @@
 #include <optional>
 #include <string>
 
-#include "adapters/app/options/settings.hpp"
-#include "adapters/app/runner/results/judge.hpp"
-#include "adapters/app/runner/results/run_files.hpp"
+#include "adapters/options/settings.hpp"
 #include "adapters/platform/system.hpp"
+#include "adapters/run/results/judge.hpp"
+#include "adapters/run/results/run_files.hpp"
 #include "console.hpp"
 
 namespace faultline::cli {

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "adapters/app/model/command.hpp"
-#include "adapters/app/model/process.hpp"
+#include "adapters/run/model_program/command.hpp"
+#include "adapters/run/model_program/process.hpp"
 #include "checker/cumulative/cumulative.hpp"
 
 namespace faultline::cli {

@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <string>
 
-#include "adapters/app/options/settings.hpp"
+#include "adapters/options/settings.hpp"
 
 namespace faultline::cli {
 

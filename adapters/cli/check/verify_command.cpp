@@ -8,8 +8,8 @@
 
 #include <algorithm>
 
-#include "adapters/app/model/process.hpp"
 #include "adapters/platform/read_file.hpp"
+#include "adapters/run/model_program/process.hpp"
 #include "checker/cumulative/cumulative.hpp"
 #include "checker/proof/digest.hpp"
 #include "commands.hpp"

@@ -1,12 +1,12 @@
 // faultline, with every verb.
 #include <sys/prctl.h>
 
-#include "adapters/app/runner/deployment/commands/action_guard.hpp"
-#include "adapters/live/deterministic/guest.hpp"
+#include "adapters/features/deployment/run/commands/action_guard.hpp"
+#include "adapters/features/guest/guest.hpp"
+#include "adapters/features/maelstrom/maelstrom_command.hpp"
+#include "adapters/features/simulator/commands/targets.hpp"
+#include "adapters/features/simulator/main/simulated_targets.hpp"
 #include "commands.hpp"
-#include "maelstrom/maelstrom_command.hpp"
-#include "sim/targets.hpp"
-#include "simulated_targets.hpp"
 
 int main(int argc, char** argv) {
   using namespace faultline::cli;

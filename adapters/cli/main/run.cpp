@@ -1,6 +1,6 @@
 // faultline-run: the verb `run` alone, without the simulator, campaigns and the server. The launcher builds no more than this for it.
-#include "adapters/app/runner/deployment/commands/action_guard.hpp"
-#include "adapters/live/deterministic/guest.hpp"
+#include "adapters/features/deployment/run/commands/action_guard.hpp"
+#include "adapters/features/guest/guest.hpp"
 #include "commands.hpp"
 
 int main(int argc, char** argv) {

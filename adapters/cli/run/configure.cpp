@@ -4,19 +4,19 @@
 
 #include <fmt/format.h>
 
-#include "adapters/app/options/units.hpp"
-#include "adapters/app/runner/missing_faults.hpp"
-#include "adapters/app/runner/refusals.hpp"
-#include "adapters/app/runner/schedule_file.hpp"
+#include "adapters/features/deployment/options/access.hpp"
+#include "adapters/features/deployment/options/deployment_options.hpp"
+#include "adapters/features/guest/guest_options.hpp"
+#include "adapters/features/maelstrom/maelstrom_options.hpp"
+#include "adapters/features/suite/presets/preset_options.hpp"
+#include "adapters/options/units.hpp"
+#include "adapters/run/missing_faults.hpp"
+#include "adapters/run/refusals.hpp"
+#include "adapters/run/schedule_file.hpp"
 #include "check/judge.hpp"
 #include "check/model_option.hpp"
-#include "deployment_options.hpp"
-#include "guest_options.hpp"
 #include "mvcc_options.hpp"
-#include "preset_options.hpp"
 #include "program_options.hpp"
-#include "targets/access.hpp"
-#include "targets/maelstrom_options.hpp"
 #include "targets/targets.hpp"
 #include "workloads/padding.hpp"
 

@@ -1,8 +1,8 @@
 // From the settings of `run` to a RunConfig: the one place where options, description and inventory are resolved.
 #pragma once
 
-#include "adapters/app/options/settings.hpp"
-#include "adapters/app/runner/run_config.hpp"
+#include "adapters/options/settings.hpp"
+#include "adapters/run/run_config.hpp"
 #include "console.hpp"
 
 namespace faultline::cli {

@@ -7,8 +7,8 @@
 
 #include <vector>
 
-#include "adapters/app/options/settings.hpp"
-#include "adapters/app/runner/run_config.hpp"
+#include "adapters/options/settings.hpp"
+#include "adapters/run/run_config.hpp"
 
 namespace faultline::cli {
 

@@ -1,6 +1,6 @@
 #include "mvcc_options.hpp"
 
-#include "adapters/app/options/units.hpp"
+#include "adapters/options/units.hpp"
 
 namespace faultline::cli {
 namespace {

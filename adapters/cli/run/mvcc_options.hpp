@@ -3,7 +3,7 @@
 
 #include <faultline/mvcc_settings.hpp>
 
-#include "adapters/app/options/settings.hpp"
+#include "adapters/options/settings.hpp"
 
 namespace faultline::cli {
 

@@ -6,9 +6,9 @@
 #include <filesystem>
 
 #include <faultline/text.hpp>
-#include "adapters/app/model/command.hpp"
-#include "adapters/app/model/process.hpp"
 #include "adapters/platform/spelling.hpp"
+#include "adapters/run/model_program/command.hpp"
+#include "adapters/run/model_program/process.hpp"
 #include "check/model_option.hpp"
 #include "history/base/phrases.hpp"
 #include "workloads/proposed.hpp"

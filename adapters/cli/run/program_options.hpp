@@ -1,8 +1,8 @@
 // A live run with --model-program, which is either the workload `program` or checks properties beside another.
 #pragma once
 
-#include "adapters/app/options/settings.hpp"
-#include "adapters/app/runner/run_config.hpp"
+#include "adapters/options/settings.hpp"
+#include "adapters/run/run_config.hpp"
 
 namespace faultline::cli {
 

@@ -7,20 +7,20 @@
 
 #include <faultline/formats.hpp>
 
-#include "adapters/app/options/units.hpp"
-#include "adapters/app/runner/missing_faults.hpp"
-#include "adapters/app/runner/runner.hpp"
-#include "adapters/app/runner/schedule_file.hpp"
+#include "adapters/features/deployment/options/deployment_options.hpp"
+#include "adapters/features/deployment/options/inventory.hpp"
+#include "adapters/features/suite/commands/suite_offer.hpp"
+#include "adapters/features/suite/commands/upgrade_run.hpp"
+#include "adapters/features/suite/presets/preset_options.hpp"
+#include "adapters/options/units.hpp"
+#include "adapters/run/missing_faults.hpp"
+#include "adapters/run/runner.hpp"
+#include "adapters/run/schedule_file.hpp"
 #include "check/judge.hpp"
 #include "commands.hpp"
 #include "configure.hpp"
-#include "deployment_options.hpp"
 #include "disk_mechanism.hpp"
-#include "preset_options.hpp"
-#include "suite_offer.hpp"
-#include "targets/inventory.hpp"
 #include "targets/targets.hpp"
-#include "upgrade_run.hpp"
 
 namespace faultline::cli {
 namespace {

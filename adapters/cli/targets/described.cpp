@@ -10,7 +10,7 @@
 
 #include <algorithm>
 
-#include "adapters/app/options/units.hpp"
+#include "adapters/options/units.hpp"
 #include "next_versions.hpp"
 #include "workloads/proposed.hpp"
 

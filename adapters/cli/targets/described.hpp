@@ -4,7 +4,7 @@
 #include <faultline/live/containers.hpp>
 #include <faultline/systems/description.hpp>
 
-#include "adapters/app/options/settings.hpp"
+#include "adapters/options/settings.hpp"
 
 namespace faultline::cli {
 

@@ -9,12 +9,12 @@
 
 #include <algorithm>
 
-#include "access.hpp"
-#include "adapters/app/options/catalogue.hpp"
-#include "adapters/app/options/choices.hpp"
-#include "adapters/app/options/units.hpp"
+#include "adapters/features/deployment/options/access.hpp"
+#include "adapters/features/maelstrom/maelstrom_options.hpp"
+#include "adapters/options/catalogue.hpp"
+#include "adapters/options/choices.hpp"
+#include "adapters/options/units.hpp"
 #include "described.hpp"
-#include "maelstrom_options.hpp"
 #include "workloads/proposed.hpp"
 
 namespace faultline::cli {

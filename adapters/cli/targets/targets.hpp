@@ -10,7 +10,7 @@
 #include <faultline/result.hpp>
 #include <faultline/schedule.hpp>
 
-#include "adapters/app/options/settings.hpp"
+#include "adapters/options/settings.hpp"
 #include "described.hpp"
 
 namespace faultline::cli {

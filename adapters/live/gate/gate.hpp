@@ -11,7 +11,7 @@
 #include <mutex>
 
 #include "message_reader.hpp"
-#include "nemesis/stage/message.hpp"
+#include "nemesis/gated_message.hpp"
 
 namespace faultline::live {
 

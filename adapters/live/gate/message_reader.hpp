@@ -1,4 +1,4 @@
-// MessageReader: the port through which transports have the messages between nodes read. adapters/wire implements it.
+// MessageReader: the port through which transports have the messages between nodes read. adapters/features/suite/messages implements it.
 //
 // A transport shows it all bytes, whether the gate is engaged or not. Any thread may call it, and it calls nothing
 // back.

@@ -6,7 +6,7 @@
 // and a later append overtakes them on a new connection.
 #pragma once
 
-#include "nemesis/steps/scenario.hpp"
+#include "nemesis/suite/steps/scenario.hpp"
 
 namespace faultline::suite {
 

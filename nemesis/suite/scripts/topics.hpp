@@ -4,8 +4,8 @@
 // Stored findings name a test and a variant, so neither a name nor a word of a variant may be removed.
 #pragma once
 
-#include "nemesis/steps/scenario.hpp"
-#include "nemesis/suite/catalogue.hpp"
+#include "catalogue.hpp"
+#include "nemesis/suite/steps/scenario.hpp"
 
 namespace faultline::suite {
 

@@ -1,9 +1,9 @@
-faultline_tests(cli DEPENDS cli raft_sim)
+faultline_tests(cli DEPENDS features)
 faultline_user_tests(cli deterministic marks mvcc transactions)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME cli.a_misspelt_option_does_not_compile
          COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/option_name_test.py ${CMAKE_CXX_COMPILER}
-                 ${PROJECT_SOURCE_DIR}/adapters/app/options ${PROJECT_BINARY_DIR}/adapters/app/options/generated)
+                 ${PROJECT_SOURCE_DIR}/adapters/options ${PROJECT_BINARY_DIR}/adapters/options/generated)
 file(GLOB scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/scripts/*.txt)
 foreach(script IN LISTS scripts)
   get_filename_component(name ${script} NAME_WE)
@@ -27,5 +27,4 @@ foreach(command run campaign)
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/interrupted_test.py $<TARGET_FILE:faultline> --command ${command} --signals 4)
   set_tests_properties(cli.ends_when_interrupted_at_any_moment.${command} PROPERTIES TIMEOUT 300)
 endforeach()
-add_subdirectory(deployments)
 add_subdirectory(reading)

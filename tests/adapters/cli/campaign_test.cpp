@@ -6,12 +6,12 @@
 #include <set>
 #include <string>
 
-#include "adapters/app/campaign/ledger/earlier.hpp"
-#include "adapters/app/campaign/ledger/improving.hpp"
-#include "adapters/app/campaign/ledger/matrix.hpp"
-#include "adapters/app/campaign/ledger/record.hpp"
-#include "adapters/app/campaign/ledger/shard.hpp"
-#include "adapters/app/campaign/ledger/triage.hpp"
+#include "adapters/features/campaign/ledger/earlier.hpp"
+#include "adapters/features/campaign/ledger/improving.hpp"
+#include "adapters/features/campaign/ledger/matrix.hpp"
+#include "adapters/features/campaign/ledger/record.hpp"
+#include "adapters/features/campaign/ledger/shard.hpp"
+#include "adapters/features/campaign/ledger/triage.hpp"
 
 namespace faultline::campaign {
 namespace {

@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
-#include "adapters/app/campaign/ledger/matrix.hpp"
-#include "adapters/app/options/settings.hpp"
-#include "adapters/app/options/suggestions.hpp"
-#include "adapters/app/options/synonyms.hpp"
+#include "adapters/features/campaign/ledger/matrix.hpp"
+#include "adapters/options/settings.hpp"
+#include "adapters/options/suggestions.hpp"
+#include "adapters/options/synonyms.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::cli {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "adapters/app/options/options.hpp"
-#include "adapters/app/options/settings.hpp"
+#include "adapters/options/options.hpp"
+#include "adapters/options/settings.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::cli {

@@ -1,5 +1,5 @@
 // What hunts, suites and campaigns accept and pass on follows from the roles in the table of options.
-#include "adapters/app/options/inheritance.hpp"
+#include "adapters/options/inheritance.hpp"
 
 #include <gtest/gtest.h>
 
@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "adapters/app/campaign/hunt/planner.hpp"
-#include "adapters/app/options/settings.hpp"
-#include "adapters/cli/campaign/tested_target.hpp"
+#include "adapters/features/suite/commands/tested_target.hpp"
+#include "adapters/features/suite/hunt/planner.hpp"
+#include "adapters/options/settings.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::cli {

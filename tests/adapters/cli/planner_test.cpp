@@ -1,5 +1,5 @@
 // How long a hunt keeps its clusters.
-#include "adapters/app/campaign/hunt/planner.hpp"
+#include "adapters/features/suite/hunt/planner.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Scenario files: what is written is read, and what is wrong is refused by name.
-#include "adapters/cli/sim/scenario.hpp"
+#include "adapters/features/simulator/commands/scenario.hpp"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 
 #include <fstream>
 
-#include "adapters/cli/sim/simulated.hpp"
+#include "adapters/features/simulator/commands/simulated.hpp"
 #include "tests/support/offer_the_raft.hpp"
 
 namespace faultline::cli {

@@ -1,4 +1,4 @@
-#include "adapters/cli/sim/seeds.hpp"
+#include "adapters/features/simulator/commands/seeds.hpp"
 #include "tests/support/offer_the_raft.hpp"
 
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
-#include "adapters/app/options/settings.hpp"
-#include "adapters/app/options/units.hpp"
+#include "adapters/options/settings.hpp"
+#include "adapters/options/units.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,1 +1,1 @@
-faultline_tests(etcd WAITS DEPENDS etcd PRIVATE fmt::fmt)
+faultline_tests(etcd WAITS DEPENDS etcd deployment PRIVATE fmt::fmt)

@@ -87,7 +87,7 @@ class MissingFaults(AsAUser):
         self.assertNotIn(NO_CLOCKS, self.said)
 
     def test_nodes_that_bypass_the_proxy_are_not_tested_without_namespaces(self):
-        shutil.copytree(ROOT / 'tests/adapters/systems/standby', self.folder / 'store')
+        shutil.copytree(ROOT / 'tests/adapters/features/stores/standby', self.folder / 'store')
         self.edit('store/system.toml', 'one-port = true', 'one-port = true\nproxy = false')
         self.edit('store/system.toml', 'leader = "primary" }', 'leader = "primary", term = "/term" }')
         self.deny(DOCKER)

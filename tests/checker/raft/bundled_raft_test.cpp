@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "adapters/wire/decoder.hpp"
+#include "adapters/features/suite/messages/decoder.hpp"
 #include "tap.hpp"
 #include "tests/adapters/raft/core/simulator.hpp"
 

@@ -1,5 +1,5 @@
 // The textbook Raft's messages, written as JSON under right and wrong names, and read back by those names.
-#include "adapters/wire/confirmation.hpp"
+#include "adapters/features/suite/messages/confirmation.hpp"
 
 #include <gtest/gtest.h>
 

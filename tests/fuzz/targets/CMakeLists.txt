@@ -25,14 +25,14 @@ add_library(faultline_fuzz_readers STATIC ../exercise.cpp ../readers.cpp ../cert
   ${root}/checker/proof/certificate.cpp ${root}/checker/proof/digest.cpp ${root}/checker/verdict.cpp ${root}/checker/txn/levels.cpp
   ${root}/nemesis/schedule.cpp ${root}/nemesis/fault.cpp ${root}/nemesis/grudge.cpp ${root}/nemesis/resolve.cpp ${root}/nemesis/drawing/packages.cpp
   ${root}/nemesis/drawing/draw.cpp ${root}/nemesis/kinds.cpp ${root}/nemesis/parameters.cpp
-  ${root}/adapters/app/options/settings.cpp ${root}/adapters/app/options/password.cpp ${root}/adapters/platform/read_file.cpp ${root}/adapters/platform/spelling.cpp ${root}/adapters/app/options/options.cpp ${root}/adapters/app/options/units.cpp
-  ${root}/adapters/app/options/option_tables.cpp ${root}/adapters/app/options/option_values.cpp
-  ${root}/adapters/app/options/command_line.cpp ${root}/adapters/app/options/suggestions.cpp)
+  ${root}/adapters/options/settings.cpp ${root}/adapters/options/password.cpp ${root}/adapters/platform/read_file.cpp ${root}/adapters/platform/spelling.cpp ${root}/adapters/options/options.cpp ${root}/adapters/options/units.cpp
+  ${root}/adapters/options/option_tables.cpp ${root}/adapters/options/option_values.cpp
+  ${root}/adapters/options/command_line.cpp ${root}/adapters/options/suggestions.cpp)
 target_include_directories(faultline_fuzz_readers PUBLIC ${root} ${root}/checker ${root}/workloads ${root}/nemesis
                            ${root}/adapters/cli ${root}/adapters/live ..)
 target_link_libraries(faultline_fuzz_readers PUBLIC faultline::history fmt::fmt nlohmann_json::nlohmann_json
                       tomlplusplus::tomlplusplus PRIVATE faultline_flags)
-include(${root}/adapters/app/options/OptionNames.cmake)
+include(${root}/adapters/options/OptionNames.cmake)
 faultline_option_names(faultline_fuzz_readers)
 faultline_batch(faultline_fuzz_readers ${root} BY_DIRECTORY)
 faultline_optimise(faultline_fuzz_readers 2 standard)
@@ -42,7 +42,7 @@ faultline_find_boost(REQUIRED)
 find_package(ZLIB REQUIRED)
 find_library(NGHTTP2_LIBRARY nghttp2 REQUIRED)
 add_subdirectory("${root}/adapters/raft/core" raft_core)
-file(GLOB_RECURSE formats CONFIGURE_DEPENDS ${root}/adapters/wire/formats/*.cpp)
+file(GLOB_RECURSE formats CONFIGURE_DEPENDS ${root}/adapters/features/suite/messages/formats/*.cpp)
 list(FILTER formats EXCLUDE REGEX "/(open|program).cpp$")
 add_library(faultline_fuzz_wire STATIC ../exercise.cpp ../wire.cpp ${formats}
   ${root}/adapters/raft/host/frame.cpp ${root}/adapters/platform/read_file.cpp)

@@ -1,5 +1,5 @@
 // Some choices for each option, so that the reader of settings can be fuzzed without compiling every room that has a table.
-#include "adapters/app/options/choices.hpp"
+#include "adapters/options/choices.hpp"
 
 namespace faultline::cli {
 

@@ -6,7 +6,7 @@
 #include <faultline/consistency.hpp>
 #include <faultline/tested.hpp>
 
-#include "adapters/app/model/process.hpp"
+#include "adapters/run/model_program/process.hpp"
 #include "check/fields_option.hpp"
 #include "checker/explain/recording.hpp"
 #include "checker/hinges.hpp"

@@ -3,7 +3,7 @@
 #include <memory>
 #include <optional>
 
-#include "adapters/app/model/process.hpp"
+#include "adapters/run/model_program/process.hpp"
 
 namespace faultline::cli {
 namespace {

@@ -9,8 +9,7 @@
 #include <string>
 #include <utility>
 
-#include <faultline/live/running_target.hpp>
-
+#include "adapters/features/deployment/members/running_target.hpp"
 #include "adapters/live/http/server.hpp"
 
 namespace faultline::etcd {

@@ -3,9 +3,9 @@
 
 #include <faultline/etcd/codec.hpp>
 #include <faultline/live/cluster_target.hpp>
-#include <faultline/live/running_target.hpp>
 
 #include "adapters/etcd/row.hpp"
+#include "adapters/features/deployment/members/running_target.hpp"
 
 namespace faultline::etcd {
 

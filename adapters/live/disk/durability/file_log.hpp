@@ -2,7 +2,7 @@
 // files, but computes on the pages that were touched.
 //
 // The records hold the old bytes and the new ones, so that the durable pages are those of now, undone record by record. The model is that of
-// the simulator's disk (adapters/sim/disk/disk_image.hpp), which holds both states instead.
+// the simulator's disk (adapters/features/simulator/disk/disk_image.hpp), which holds both states instead.
 #pragma once
 
 #include <faultline/live/disk.hpp>

@@ -4,10 +4,11 @@
 #pragma once
 
 #include <faultline/live/local_cluster.hpp>
-#include <faultline/live/running_target.hpp>
 #include <faultline/live/target.hpp>
 #include <faultline/live/target_row.hpp>
 #include <faultline/workload.hpp>
+
+#include "adapters/features/deployment/members/running_target.hpp"
 
 namespace faultline::live {
 

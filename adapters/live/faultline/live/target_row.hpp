@@ -1,6 +1,6 @@
 // TargetRow: all that the command line and campaigns know of a built-in system: its facts, and how a Target of it is made.
 //
-// Constant data. Each system has its row in the row.hpp of its folder, and adapters/app/options/catalogue.hpp lists the rows. Lists of
+// Constant data. Each system has its row in the row.hpp of its folder, and adapters/options/catalogue.hpp lists the rows. Lists of
 // words are separated by '|', and their first is the default.
 #pragma once
 

@@ -1,0 +1,305 @@
+// faultline campaign: a TOML file of targets, workloads, mixes of faults and seeds, run unattended, and the page of the morning after.
+//
+// Order of safety: everything that can be wrong with the file or the machine is said before anything is made; the folder is printed first
+// and last; what is finished is on disk as it happens (folder.hpp); the pages are written when a failure is proved, and at every end,
+// also of an interrupted one.
+#include <faultline/text.hpp>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <set>
+
+#include "adapters/cli/check/judge.hpp"
+#include "adapters/cli/commands.hpp"
+#include "adapters/features/campaign/engine.hpp"
+#include "adapters/features/campaign/pages.hpp"
+#include "adapters/features/deployment/options/deployment_options.hpp"
+#include "adapters/features/guest/kernel.hpp"
+#include "adapters/features/suite/commands/hunt_command.hpp"
+#include "adapters/options/units.hpp"
+#include "adapters/platform/read_file.hpp"
+#include "adapters/platform/system.hpp"
+#include "preparation.hpp"
+#include "print.hpp"
+#include "tested_commit.hpp"
+
+namespace faultline::cli {
+
+namespace {
+
+namespace fs = std::filesystem;
+using campaign::Matrix;
+using campaign::RunSpec;
+
+void locate_descriptions(const std::string& campaign_file, campaign::Options& options) {
+  for (auto& [name, text] : options) {
+    if (name == "system" || name == "compose" || (name == "actions-file" && text.ends_with(".toml")))
+      text = beside(campaign_file, text);
+  }
+}
+
+void check_versions(const std::string& path, const Matrix& matrix, std::vector<std::string>& problems) {
+  for (const campaign::Subject& target : matrix.targets) {
+    for (const campaign::Version& version : target.versions) {
+      if (::access(version.path.c_str(), X_OK) != 0)
+        problems.push_back(
+            fmt::format("{}:{}:{}: error: version {} of target '{}': there is no program or directory {}", path,
+                        target.place.line, target.place.column, version.name, target.name, version.path));
+    }
+  }
+}
+
+// All problems at once; bad input counts before what the machine lacks. Returns the distinct configurations of live runs.
+Result<std::vector<runner::RunConfig>> check_runs(const std::string& path, const Matrix& matrix, Console& console) {
+  std::vector<std::string> problems;
+  check_versions(path, matrix, problems);
+  std::vector<runner::RunConfig> configs;
+  bool bad_input = false;
+  std::set<std::pair<std::size_t, campaign::Options>> asked;  // many seeds share them
+  for (const RunSpec& run : matrix.runs) {
+    if (!asked.emplace(run.target, run.options).second) continue;
+    const auto fine = possible(matrix, run, console);
+    if (const auto config = fine ? fine.value() : std::nullopt) configs.push_back(*config);
+    if (fine) continue;
+    const campaign::Subject& target = matrix.targets[run.target];
+    const Error& error = fine.error();
+    bad_input = bad_input || error.kind == ErrorKind::bad_input;
+    std::string text = fmt::format("{}:{}:{}: error: target '{}': {}{}", path, target.place.line, target.place.column,
+                                   target.name, error.message, error.remedy.empty() ? "" : "; " + error.remedy);
+    if (std::find(problems.begin(), problems.end(), text) == problems.end()) problems.push_back(std::move(text));
+  }
+  if (problems.empty()) return configs;
+  return bad_input ? Error::bad_input(join(problems, "\n")) : Error::environment(join(problems, "\n"));
+}
+
+std::string time_words(double seconds) {
+  const auto whole = static_cast<std::uint64_t>(seconds + 0.5);
+  return whole < 120 ? fmt::format("{} s", whole) : fmt::format("{} min", (whole + 30) / 60);
+}
+
+class CampaignVerb {
+ public:
+  CampaignVerb(const Settings& settings, Console& console) : settings_(settings), console_(console) {}
+
+  int go() {
+    const std::string& file = settings_.arguments()[0];
+    auto toml = read_file(file);
+    if (!toml)
+      return fail(
+          Error::bad_input(toml.error().message, "give the path of a campaign, e.g. tests/campaigns/smoke.toml"),
+          console_);
+    auto matrix = campaign::read_matrix(file, toml.value());
+    if (!matrix) return fail(matrix.error(), console_);
+    matrix_ = std::move(matrix).value();
+    for (campaign::Subject& target : matrix_.targets) locate_descriptions(file, target.options);
+    for (RunSpec& run : matrix_.runs) locate_descriptions(file, run.options);
+    if (settings_.given("parallel")) matrix_.budget.parallel = settings_.number("parallel");
+    if (settings_.given("budget")) {
+      matrix_.budget.total = settings_.duration("budget");
+      if (matrix_.budget.total <= Duration())
+        return fail(Error::bad_input("--budget must be more than 0s", "try --budget 10m"), console_);
+    }
+    if (matrix_.hunt && !matrix_.hunt->regressions.empty())
+      matrix_.hunt->regressions = beside(file, matrix_.hunt->regressions);
+    if (matrix_.hunt) return hunt(std::move(matrix_), toml.value(), settings_, console_);
+    auto shard = shard_in(settings_);
+    if (!shard) return fail(shard.error(), console_);
+    shard_ = std::move(shard).value();
+    warn_of_expired_failures(matrix_, console_);
+    warn_of_misleading_names(matrix_, console_);
+    const auto configs = check_runs(file, matrix_, console_);
+    if (auto ready = configs ? prepare_deployments(configs.value()) : configs.error(); !ready)
+      return fail(ready.error(), console_);
+    if (auto tried = settings_.flag("dry-run") ? Result<void>() : try_logins(configs.value()); !tried)
+      return fail(tried.error(), console_);
+    matrix_.tested = digest_of_tested(configs.value());
+    // The result of a simulated campaign has the same bytes everywhere.
+    if (!configs.value().empty()) matrix_.commit = tested_commit(matrix_);
+    if (auto ready = prepare_guests(); !ready) return fail(ready.error(), console_);
+    history_ = settings_.given("history") ? settings_.text("history") : matrix_.history;
+    if (!history_.empty()) pace_ = campaign::pace_of(campaign::read_past_campaigns(history_, matrix_.name, &console_));
+    return settings_.flag("dry-run") ? dry_run() : run(toml.value());
+  }
+
+ private:
+  [[nodiscard]] std::string estimate_text(const campaign::CampaignEstimate& estimated) const {
+    return fmt::format("{} runs ({} live, {} simulated), about {}", estimated.live + estimated.simulated,
+                       estimated.live, estimated.simulated, time_words(estimated.seconds));
+  }
+  [[nodiscard]] std::string disk_text(const campaign::CampaignEstimate& estimated) const {
+    return fmt::format("disk: at most {} by runs in progress, {} for runs that pass, {} for failures",
+                       bytes_text(estimated.working_bytes), bytes_text(estimated.kept_bytes),
+                       bytes_text(matrix_.budget.disk));
+  }
+
+  // Two runs that strike one cluster at once could take its quorum. A finding there is not shrunk, and no run is retried.
+  Result<void> prepare_deployments(const std::vector<runner::RunConfig>& configs) {
+    const auto strikes = [](const RunSpec& run) {
+      const auto& options = run.options;
+      const bool has_faults =
+          options.contains("schedule") || (options.contains("nemesis") && options.at("nemesis") != "none");
+      return options.contains("command") || options.contains("actions-file") ||
+             (options.contains("endpoints") && has_faults);
+    };
+    if (std::ranges::none_of(matrix_.runs, strikes)) return {};
+    if (shard_.count > 1)
+      return Error::bad_input("a campaign that strikes a running cluster cannot be sharded", "run it whole");
+    matrix_.budget.parallel_live = 1;
+    matrix_.budget.retries = 0;
+    matrix_.budget.shrink_live = {};
+    const bool says_yes = std::ranges::all_of(matrix_.runs, [&](const RunSpec& run) {
+      return !strikes(run) || (run.options.contains("yes") && run.options.at("yes") == "true");
+    });
+    std::set<std::string> plans;
+    for (const runner::RunConfig& config : configs) {
+      if (!config.deployment.acts() || !plans.insert(deployment_plan(config)).second) continue;
+      if (settings_.flag("dry-run")) {
+        console_.note(deployment_plan(config));
+      } else if (auto agreed = agree_to_deployment(config, says_yes, console_); !agreed) {
+        return Error::bad_input(agreed.error().message, "confirm with `yes = true` in the target, or FAULTLINE_YES=1");
+      }
+    }
+    for (RunSpec& run : matrix_.runs) {
+      if (strikes(run)) run.options["yes"] = "true";
+    }
+    return {};
+  }
+
+  // In virtual time a busy machine disturbs no run, so they may have all cores.
+  Result<void> prepare_guests() {
+    std::size_t live = 0, guests = 0;
+    for (RunSpec& run : matrix_.runs) {
+      if (matrix_.simulated(run)) continue;
+      if (settings_.flag("deterministic")) run.options["deterministic"] = "true";
+      ++live;
+      guests += is_deterministic(run) ? 1 : 0;
+    }
+    if (guests > 0 && guests == live && matrix_.budget.parallel_live == 0)
+      matrix_.budget.parallel_live = parallel_of(matrix_.budget).all;
+    return guests == 0 || settings_.flag("dry-run") ? Result<void>() : deterministic::build_kernel_once(console_);
+  }
+
+  int dry_run() {
+    const campaign::CampaignEstimate estimated = estimate_campaign(matrix_, shard_, nullptr, pace_);
+    const campaign::Parallel parallel = parallel_of(matrix_.budget);
+    std::vector<std::size_t> runs(matrix_.cells.size(), 0);
+    for (const RunSpec& run : matrix_.runs) runs[run.cell] += shard_.takes(run.index) ? 1 : 0;
+    nlohmann::ordered_json cells = nlohmann::ordered_json::array();
+    std::string text;
+    for (std::size_t c = 0; c < matrix_.cells.size(); ++c) {
+      const campaign::Cell& cell = matrix_.cells[c];
+      const campaign::Subject& target = matrix_.targets[cell.target];
+      const std::string canary = cell.canary == campaign::none ? "" : matrix_.canaries[cell.canary].name;
+      text += fmt::format("{:>5}  {} {} × {} × {}{}\n", runs[c], target.simulated ? "sim " : "live", target.name,
+                          cell.workload, cell.nemesis, canary.empty() ? "" : "  expects: " + canary);
+      cells.push_back({{"runs", runs[c]},
+                       {"target", target.name},
+                       {"simulated", target.simulated},
+                       {"workload", cell.workload},
+                       {"nemesis", cell.nemesis},
+                       {"canary", canary}});
+    }
+    text += fmt::format("{}{}, {} at once ({} live)\n{}\n", shard_.whole() ? "" : "shard " + shard_.text() + ": ",
+                        estimate_text(estimated), parallel.all, parallel.live, disk_text(estimated));
+    if (console_.json()) {
+      const nlohmann::ordered_json object{{"schema", 1},
+                                          {"campaign", matrix_.name},
+                                          {"plan", matrix_.hash},
+                                          {"shard", shard_.text()},
+                                          {"runs", estimated.live + estimated.simulated},
+                                          {"live", estimated.live},
+                                          {"simulated", estimated.simulated},
+                                          {"seconds", estimated.seconds},
+                                          {"parallel", parallel.all},
+                                          {"parallel_live", parallel.live},
+                                          {"bytes_working", estimated.working_bytes},
+                                          {"bytes_passed", estimated.kept_bytes},
+                                          {"bytes_failures", matrix_.budget.disk},
+                                          {"cells", cells}};
+      text = object.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
+    }
+    console_.result(text);
+    return 0;
+  }
+
+  // Before anything is made.
+  static Result<void> check_room(const fs::path& out, const campaign::CampaignEstimate& estimated) {
+    std::error_code ignored;
+    fs::path there = fs::absolute(out, ignored);
+    while (!fs::exists(there, ignored) && there.has_relative_path()) there = there.parent_path();
+    const std::uint64_t free = campaign::free_bytes(there), needed = estimated.working_bytes + estimated.kept_bytes;
+    if (free >= needed) return {};
+    return Error::environment(
+        fmt::format("{}: {} is free, and the runs need {}", out.string(), bytes_text(free), bytes_text(needed)),
+        "free disk space, lower budget.parallel, or choose another directory with --out");
+  }
+
+  Result<CampaignReport> write_pages(const campaign::CampaignPages& pages) {
+    auto results = index_results(pages.out / "results.jsonl", matrix_);
+    if (!results) return results.error();
+    const std::vector<campaign::Part> parts{{pages.out, std::move(results).value()}};
+    return write_campaign_pages(matrix_, parts, pages, console_);
+  }
+
+  int run(const std::string& toml) {
+    const fs::path out =
+        settings_.given("out") ? fs::path(settings_.text("out")) : fs::path("campaigns") / matrix_.name / utc_compact();
+    if (!fs::exists(out)) {
+      if (auto enough = check_room(out, estimate_campaign(matrix_, shard_, nullptr, pace_)); !enough)
+        return fail(enough.error(), console_);
+    }
+    auto opened = campaign::CampaignFolder::open(out, matrix_, toml, shard_, utc_text());
+    if (!opened) return fail(opened.error(), console_);
+    campaign::CampaignFolder& folder = opened.value();
+    const campaign::CampaignEstimate estimated = estimate_campaign(matrix_, shard_, &folder, pace_);
+    const auto has_endpoints = [](const RunSpec& run) { return run.options.contains("endpoints"); };
+    if (folder.done_count() > 0 && estimated.live == 0 && std::ranges::any_of(matrix_.runs, has_endpoints))
+      return fail(Error::bad_input(fmt::format("{}: its runs were done at {}, and say nothing about the cluster now",
+                                               out.string(), folder.header().began),
+                                   "name another directory with --out"),
+                  console_);
+    console_.note(fmt::format("campaign {}  {}{}", matrix_.name, out.string(),
+                              shard_.whole() ? "" : fmt::format("  shard {} ({})", shard_.text(), shard_.origin)));
+    if (folder.done_count() > 0)
+      console_.note(fmt::format("{} of {} runs are already done", folder.done_count(), matrix_.runs.size()));
+    console_.note(estimate_text(estimated));
+    console_.note(fmt::format("{}; {} is free", disk_text(estimated), bytes_text(campaign::free_bytes(out))));
+    if (auto enough = check_room(out, estimated); !enough) return fail(enough.error(), console_);
+    // What cannot be written now is told when they are written for the last time.
+    const auto publish = [&](const std::vector<campaign::Record>& proved) {
+      (void)write_pages({.out = out, .history = history_, .shard = shard_, .going_on = true, .proved = proved}).ok();
+    };
+    campaign::CampaignEngine::End end =
+        campaign::CampaignEngine(matrix_, shard_, folder, pace_, console_, publish).run();
+    if (end.failure) console_.error(end.failure->to_string());
+    console_.phase("report");
+    const auto report = write_pages({.out = out,
+                                     .history = history_,
+                                     .shard = shard_,
+                                     .interrupted = end.interrupted,
+                                     .stopped = end.stopped,
+                                     .proved = std::move(end.proved)});
+    if (!report) return fail(report.error(), console_);
+    print_campaign(report.value(), out, console_);
+    if (settings_.flag("open")) open_in_browser(out / "index.html", console_);
+    const int code = campaign::final_exit_code(report.value());
+    return end.failure && code != 1 ? end.failure->exit_code() : code;
+  }
+
+  const Settings& settings_;
+  Console& console_;
+  Matrix matrix_;
+  campaign::Shard shard_;
+  std::string history_;
+  campaign::Pace pace_;
+};
+
+}  // namespace
+
+int campaign_command(const Settings& settings, Console& console) { return CampaignVerb(settings, console).go(); }
+
+}  // namespace faultline::cli

@@ -1,0 +1,162 @@
+// faultline merge: one result of many folders, the same whatever the split and the order.
+//
+// The folders are shards of one campaign (or one whole one, whose pages are written anew). results.jsonl of the merged folder has their
+// lines in the order of the matrix; the run directories that were kept are copied, up to the campaign's disk budget.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "adapters/cli/check/judge.hpp"
+#include "adapters/cli/commands.hpp"
+#include "adapters/features/campaign/ledger/record.hpp"
+#include "adapters/features/campaign/moved_pages.hpp"
+#include "adapters/features/campaign/pages.hpp"
+#include "adapters/features/suite/commands/suite_directory.hpp"
+#include "adapters/features/suite/hunt/hunt_directory.hpp"
+#include "adapters/options/units.hpp"
+#include "adapters/platform/read_file.hpp"
+#include "adapters/platform/system.hpp"
+#include "print.hpp"
+#include "recorded/renew_reports.hpp"
+#include "reports/words.hpp"
+
+namespace faultline::cli {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+Result<campaign::Matrix> plan_in(const fs::path& folder, std::string& toml) {
+  auto text = read_file(folder / "campaign.toml");
+  if (!text) {
+    return Error::bad_input(
+        fmt::format("{}: this is not a campaign's directory: it has no campaign.toml", folder.string()),
+        "give the directories that `faultline campaign --out` wrote");
+  }
+  toml = std::move(text).value();
+  return campaign::read_matrix((folder / "campaign.toml").string(), toml);
+}
+
+Result<std::vector<campaign::Part>> parts_of(const std::vector<std::string>& folders, const campaign::Matrix& matrix) {
+  std::vector<campaign::Part> parts;
+  std::vector<std::string> problems;
+  for (const std::string& folder : folders) {
+    auto results = index_results(fs::path(folder) / "results.jsonl", matrix);
+    if (!results) {
+      problems.push_back(results.error().to_string());
+    } else if (results.value().header.matrix.empty()) {
+      problems.push_back(fmt::format("{}: its results.jsonl is empty", folder));
+    } else {
+      parts.push_back({folder, std::move(results).value()});
+    }
+  }
+  if (!problems.empty()) return Error::bad_input(join(problems, "\n"));
+  return parts;
+}
+
+Result<void> copy_kept(const campaign::Matrix& matrix, const std::vector<campaign::Part>& parts,
+                       const std::vector<campaign::Placed>& placed, const fs::path& out) {
+  std::uint64_t bytes = 0;
+  for (const campaign::Placed& one : placed) {
+    const fs::path from = parts[one.part].folder / "runs" / matrix.runs[one.entry.run].id,
+                   to = out / "runs" / matrix.runs[one.entry.run].id;
+    std::error_code error;
+    if (!fs::exists(from, error) || fs::equivalent(from, to, error)) continue;
+    bytes += campaign::folder_bytes(from);
+    if (bytes > matrix.budget.disk) return {};
+    fs::create_directories(to, error);
+    fs::copy(from, to,
+             fs::copy_options::recursive | fs::copy_options::overwrite_existing | fs::copy_options::copy_symlinks,
+             error);
+    if (error)
+      return Error::environment(fmt::format("{}: cannot copy it: {}", from.string(), error.message()),
+                                "check that there is disk space");
+  }
+  return {};
+}
+
+Result<void> write_results(const campaign::Matrix& matrix, const std::vector<campaign::Part>& parts,
+                           const std::vector<campaign::Placed>& placed, const fs::path& out) {
+  std::string text = campaign::results_header(merged_header(parts), matrix.name);
+  for (const campaign::Placed& one : placed) {
+    auto line = line_at(parts[one.part].results, one.entry);
+    if (!line) return line.error();
+    text += line.value();
+  }
+  return write_file(out / "results.jsonl", text);
+}
+
+Result<void> refuse_other(const fs::path& out, const campaign::Matrix& matrix) {
+  std::error_code ignored;
+  if (!fs::exists(out / "results.jsonl", ignored)) return {};
+  if (auto there = index_results(out / "results.jsonl", matrix); !there) return there.error();
+  return {};
+}
+
+Result<void> prepare_merged(const fs::path& out, const campaign::Matrix& matrix, const std::string& toml) {
+  campaign::Matrix there = matrix;
+  if (auto added = there.hunt ? add_recorded_runs(there, out) : std::vector<campaign::Record>(); !added)
+    return added.error();
+  if (auto fine = refuse_other(out, there); !fine) return fine;
+  std::error_code error;
+  fs::create_directories(out / "runs", error);
+  if (!error) return write_file(out / "campaign.toml", toml);
+  return Error::environment(fmt::format("{}: cannot create the directory: {}", out.string(), error.message()),
+                            "choose a writable one with --out");
+}
+
+Result<CampaignReport> merge_matrices(const campaign::Matrix& matrix, const std::string& toml,
+                                      const std::vector<std::string>& folders, const campaign::CampaignPages& pages,
+                                      Console& console) {
+  auto parts = parts_of(folders, matrix);
+  if (!parts) return parts.error();
+  const auto placed = in_order(matrix, parts.value());
+  if (!placed) return placed.error();
+  if (auto prepared = prepare_merged(pages.out, matrix, toml); !prepared) return prepared.error();
+  console.phase("merge", reports::counted(placed.value().size(), "run") + " from " +
+                             reports::counted(parts.value().size(), "directory", "directories"));
+  for (const auto& written : {copy_kept(matrix, parts.value(), placed.value(), pages.out),
+                              write_results(matrix, parts.value(), placed.value(), pages.out)}) {
+    if (!written) return written.error();
+  }
+  return write_campaign_pages(matrix, parts.value(), pages, console);
+}
+
+Result<CampaignReport> merge_shards_of_hunt(campaign::Matrix matrix, const std::string& toml,
+                                            const std::vector<std::string>& folders, campaign::CampaignPages pages,
+                                            Console& console) {
+  if (auto prepared = prepare_merged(pages.out, matrix, toml); !prepared) return prepared.error();
+  const auto merged = merge_hunts(matrix, folders, pages);
+  if (!merged) return merged.error();
+  pages.stopped = merged.value().why_unfinished;
+  return write_hunt_pages(matrix, merged.value().state, pages, console);
+}
+
+}  // namespace
+
+int merge_command(const Settings& settings, Console& console) {
+  if (std::ranges::any_of(settings.arguments(), is_suite_directory)) return merge_suite_directories(settings, console);
+  const fs::path out = settings.text("out");
+  std::string toml;
+  const auto matrix = plan_in(settings.arguments()[0], toml);
+  if (!matrix) return fail(matrix.error(), console);
+  const campaign::CampaignPages pages{
+      .out = out,
+      .history = settings.given("history") ? settings.text("history") : matrix.value().history,
+      .shard = {},
+      .stopped = {},
+      .renew_run = [&console](const fs::path& run) {
+        if (const auto renewed = renew_reports(run); !renewed)
+          console.note("its page keeps its old form: " + renewed.error().to_string());
+      }};
+  const auto report = matrix.value().hunt
+                          ? merge_shards_of_hunt(matrix.value(), toml, settings.arguments(), pages, console)
+                          : merge_matrices(matrix.value(), toml, settings.arguments(), pages, console);
+  if (!report) return fail(report.error(), console);
+  if (auto done = campaign::readdress_reports(out); !done) console.error(done.error().to_string());
+  print_campaign(report.value(), out, console);
+  if (settings.flag("open")) open_in_browser(out / "index.html", console);
+  return campaign::final_exit_code(report.value());
+}
+
+}  // namespace faultline::cli

@@ -1,0 +1,158 @@
+#include "preparation.hpp"
+
+#include <faultline/live/logins.hpp>
+#include <faultline/live/programs.hpp>
+#include <faultline/text.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <cstdlib>
+#include <set>
+#include <span>
+
+#include "adapters/cli/run/configure.hpp"
+#include "adapters/cli/targets/targets.hpp"
+#include "adapters/features/deployment/run/faults/host_survey.hpp"
+#include "adapters/features/simulator/commands/simulated.hpp"
+#include "adapters/options/catalogue.hpp"
+#include "adapters/options/password.hpp"
+#include "adapters/platform/read_file.hpp"
+#include "adapters/platform/system.hpp"
+#include "adapters/run/missing_faults.hpp"
+#include "adapters/run/run_plan.hpp"
+#include "adapters/run/schedule_file.hpp"
+#include "history/base/phrases.hpp"
+
+namespace faultline::cli {
+
+using campaign::Matrix;
+using campaign::RunSpec;
+
+Result<void> try_logins(const std::vector<runner::RunConfig>& configs) {
+  std::set<std::pair<std::filesystem::path, std::size_t>> tried;
+  std::set<std::vector<std::string>> clusters;
+  for (const runner::RunConfig& config : configs) {
+    if (config.deployment.hosts && clusters.insert(config.system.access.urls).second) {
+      if (auto reached = runner::try_hosts(config); !reached) return reached;
+    }
+    if (!config.system.remote) continue;
+    const auto& inventory = config.system.remote->inventory;
+    const std::size_t used = config.system.nodes + (config.faults.has("membership") ? 1 : 0);
+    for (std::size_t i = 0; i < std::min(used, inventory.nodes.size()); ++i) {
+      if (!tried.emplace(inventory.file, i).second) continue;
+      if (auto login = live::remote::try_login(inventory.nodes[i]); !login) return login;
+    }
+  }
+  return runner::refuse_faults_missing_on_hosts(configs);
+}
+
+Result<Settings> settings_of(const Matrix& matrix, const RunSpec& run) {
+  std::vector<std::string> words = campaign::command_of(matrix, without_idle_keys(run));
+  const VerbSpec& verb = *find_verb(words[0]);
+  words.erase(words.begin());
+  return Settings::parse(verb, words);
+}
+
+Result<std::optional<runner::RunConfig>> possible(const Matrix& matrix, const RunSpec& run, Console& console) {
+  auto settings = settings_of(matrix, run);
+  if (!settings) return settings.error();
+  // Each run is a process, and what it is told can be seen by all.
+  if (!kept_password().empty())
+    return Error::bad_input("user: a campaign file must not contain a password",
+                            "name the user alone, and give password-file, or ETCDCTL_PASSWORD in the environment");
+  if (matrix.simulated(run)) {
+    auto simulated = sim_run_of(settings.value());
+    if (!simulated) return simulated.error();
+    simulated.value().seed = run.seed;
+    const auto drawn = cli::drawn(simulated.value());
+    if (!drawn) return drawn.error();
+    return std::optional<runner::RunConfig>();
+  }
+  const bool has_schedule = settings.value().given("schedule");
+  const auto schedule =
+      has_schedule ? runner::read_schedule(schedule_path(settings.value()), known_nodes(settings.value())) : Schedule();
+  if (!schedule) return schedule.error();
+  const auto config = configure_run(settings.value(), has_schedule ? &schedule.value() : nullptr, console);
+  if (!config) return config.error();
+  const runner::SystemConfig& system = config.value().system;
+  const bool is_usual = !system.is_running() && system.binary.empty();
+  const live::TargetFacts& facts = system.row->facts;
+  if (const auto found = live::find_daemon(facts); is_usual && !facts.package.empty() && !found)
+    return Error::environment(fmt::format("there is no {} in PATH", facts.program), found.error().remedy);
+  const auto plan = runner::plan_run(config.value());
+  if (!plan) return plan.error();
+  return std::optional(config.value());
+}
+
+// Only contents count, so that a checkout may move.
+std::string digest_of_tested(const std::vector<runner::RunConfig>& configs) {
+  std::set<std::string> files, parts;
+  for (const runner::RunConfig& config : configs) {
+    const runner::SystemConfig& system = config.system;
+    parts.insert(config.deployment.actions.plan());
+    files.insert(system.upgrades.begin(), system.upgrades.end());
+    if (const auto& described = system.description) {
+      files.insert(described->file);
+      files.insert(described->own_files.begin(), described->own_files.end());
+      for (const auto& [need, path] : described->paths) files.insert(path);
+      for (const systems::Command& start : described->node.versions)
+        files.insert(live::program_in(start.front()).value_or(""));
+    } else if (const auto daemon = live::find_daemon(system.row->facts, system.binary);
+               daemon && !system.is_running()) {
+      files.insert(daemon.value());
+    }
+  }
+  for (const std::string& file : files) {
+    std::error_code ignored;
+    const auto bytes = std::filesystem::is_regular_file(file, ignored) ? read_file(file) : std::string();
+    // SHA-256 would take a second for a large server, and nothing here is hostile.
+    if (bytes) parts.insert(std::to_string(std::hash<std::string>()(bytes.value())));
+  }
+  return configs.empty() ? ""
+                         : fmt::format("{:016x}", std::hash<std::string>()(join({parts.begin(), parts.end()}, " ")));
+}
+
+void warn_of_expired_failures(const Matrix& matrix, Console& console) {
+  const std::string today = utc_text().substr(0, 10);
+  for (const KnownFinding& known : matrix.known) {
+    if (known.until >= today) continue;
+    console.note(fmt::format("warning: the known failure {} of target {} expired on {}, and counts as a failure again",
+                             escape_controls(known.names()), known.scope.target, known.until));
+  }
+}
+
+void warn_of_misleading_names(const Matrix& matrix, Console& console) {
+  const auto names_no_system = [](const campaign::Options& options) {
+    const auto is_given = [&options](const char* option) { return options.contains(option); };
+    return std::ranges::none_of(std::array{"target", "system", "endpoints", "inventory", "compose"}, is_given);
+  };
+  std::set<std::size_t> with_raftd;
+  if (matrix.hunt && names_no_system(matrix.targets[matrix.hunt->target].options))
+    with_raftd.insert(matrix.hunt->target);
+  for (const RunSpec& run : matrix.runs) {
+    if (!matrix.simulated(run) && names_no_system(run.options)) with_raftd.insert(run.target);
+  }
+  for (const std::size_t target : with_raftd) {
+    std::string name = matrix.targets[target].name;
+    std::ranges::transform(name, name.begin(),
+                           [](unsigned char letter) { return static_cast<char>(std::tolower(letter)); });
+    for (const live::TargetFacts& other : std::span(target_facts).subspan(1)) {
+      if (name.find(other.name) == std::string::npos) continue;
+      console.note(
+          fmt::format("warning: targets.{} names no system, so it tests raftd; to test {}, add target = \"{}\"",
+                      matrix.targets[target].name, other.name, other.name));
+    }
+  }
+}
+
+Result<campaign::Shard> shard_in(const Settings& settings) {
+  return campaign::shard_of(settings.text("shard"), [](std::string_view name) {
+    const char* text = std::getenv(std::string(name).c_str());
+    return text == nullptr ? std::nullopt : std::optional<std::string>(text);
+  });
+}
+
+}  // namespace faultline::cli

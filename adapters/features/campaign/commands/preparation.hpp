@@ -1,0 +1,27 @@
+// What campaigns and hunts find out before their first run.
+#pragma once
+
+#include "adapters/cli/console.hpp"
+#include "adapters/features/campaign/ledger/matrix.hpp"
+#include "adapters/features/campaign/ledger/shard.hpp"
+#include "adapters/run/run_config.hpp"
+
+namespace faultline::cli {
+
+// The settings with which the run will be started.
+Result<Settings> settings_of(const campaign::Matrix& matrix, const campaign::RunSpec& run);
+// What `run` or `sim` would say to it. Returns the configuration of a live run.
+Result<std::optional<runner::RunConfig>> possible(const campaign::Matrix& matrix, const campaign::RunSpec& run,
+                                                  Console& console);
+// Logs in once to each remote node of these runs, and fails at the first refusal, or if a host lacks one of their faults.
+Result<void> try_logins(const std::vector<runner::RunConfig>& configs);
+// See Matrix::tested. Empty without a live run.
+std::string digest_of_tested(const std::vector<runner::RunConfig>& configs);
+// Warns of each [[known]] table whose date has passed.
+void warn_of_expired_failures(const campaign::Matrix& matrix, Console& console);
+// A table such as `targets.etcd-new` tests raftd, unless it names a system.
+void warn_of_misleading_names(const campaign::Matrix& matrix, Console& console);
+// By --shard, or by the environment.
+Result<campaign::Shard> shard_in(const Settings& settings);
+
+}  // namespace faultline::cli

@@ -1,0 +1,14 @@
+// The printed result of `campaign` and `merge`.
+#pragma once
+
+#include <faultline/campaign_report.hpp>
+
+#include <filesystem>
+
+#include "adapters/cli/console.hpp"
+
+namespace faultline::cli {
+
+void print_campaign(const CampaignReport& report, const std::filesystem::path& out, Console& console);
+
+}  // namespace faultline::cli

@@ -1,0 +1,215 @@
+// faultline replay: the same again. A simulated run step by step, which its hash proves; a live run's schedule live, where the system may
+// answer otherwise; and either one's schedule in the other world, where that world has all of its faults.
+#include <faultline/formats.hpp>
+#include <faultline/outcome.hpp>
+#include <faultline/schedule.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "adapters/cli/check/judge.hpp"
+#include "adapters/cli/commands.hpp"
+#include "adapters/cli/targets/targets.hpp"
+#include "adapters/features/campaign/commands/reproduce/confirm.hpp"
+#include "adapters/features/campaign/commands/reproduce/conversion.hpp"
+#include "adapters/features/campaign/commands/reproduce/tested_system.hpp"
+#include "adapters/features/campaign/triage/replay.hpp"
+#include "adapters/features/simulator/commands/repeat.hpp"
+#include "adapters/features/simulator/commands/seeds.hpp"
+#include "adapters/features/simulator/commands/simulated.hpp"
+#include "adapters/options/units.hpp"
+#include "adapters/platform/spelling.hpp"
+#include "adapters/run/schedule_file.hpp"
+#include "exact_replay.hpp"
+
+namespace faultline::cli {
+
+namespace {
+
+using sim::SimRun;
+using triage::Reproducer;
+
+Result<Schedule> schedule_in(const RunDirectory& directory) {
+  return runner::read_schedule(directory.file("schedule.json"), {});
+}
+
+// --- simulated -------------------------------------------------------------------------------------------------------------------------
+
+// The live run's options and schedule for the simulator. What a live run does not decide (delays, latencies) is drawn from its seed.
+Result<SimRun> simulated(const Settings& live, Schedule schedule) {
+  if (live.given("endpoints") || !target_row(live).facts.is_simulated)
+    return Error::bad_input("only runs of raftd can be repeated in the simulator", "this run tested another system");
+  if (!schedule.episodes.empty()) return Error::bad_input("composed episodes cannot be simulated", "remove --in");
+  SimRun run{.seed = live.number("seed")};
+  run.nodes = live.number("nodes");
+  run.workload = live.text("workload");
+  run.concurrency = live.number("concurrency");
+  run.keys = live.number("keys");
+  run.rate = live.rate("rate");
+  run.duration = live.duration("time-limit");
+  run.operation_timeout = live.duration("operation-timeout");
+  run.own["election_timeout"] = std::chrono::milliseconds(1000);  // as live clusters have them
+  run.own["heartbeat"] = std::chrono::milliseconds(100);
+  run.own["fsync"] = true;
+  const std::string reads = live.text("reads");
+  run.own["serializable"] = reads == "serializable";
+  run.own["reads"] = reads.empty() || run.own.at("serializable").flag() ? "index" : reads;
+  const bool grows = std::any_of(schedule.decisions.begin(), schedule.decisions.end(),
+                                 [](const Decision& decision) { return decision.fault.kind == "membership"; });
+  run.spares = grows ? 2 : 0;
+  run.schedule = std::move(schedule);
+  return run;
+}
+
+// Every fault must exist in the other world; those that do not are named.
+Result<void> all_exist(const Schedule& schedule, std::string_view world,
+                       const std::function<Result<void>(const Fault&)>& exists) {
+  std::vector<std::string> missing;
+  std::string reason;
+  for (const Decision& decision : schedule.decisions) {
+    const auto known = exists(decision.fault);
+    if (known) continue;
+    if (reason.empty()) reason = known.error().message;
+    if (std::find(missing.begin(), missing.end(), decision.fault.kind) == missing.end())
+      missing.push_back(decision.fault.kind);
+  }
+  if (missing.empty()) return {};
+  return Error::bad_input(
+      fmt::format("this schedule cannot be performed {}: it has {} ({})", world, join(missing, ", "), reason),
+      "shrink the run first, or replay it without --in");
+}
+
+// --- live ------------------------------------------------------------------------------------------------------------------------------
+
+Result<Settings> live_settings(const SimRun& run) {
+  if (&target_of(run) != simulated_target("").value())
+    return Error::bad_input(run.target + " only runs in the simulator", "remove --in");
+  std::vector<std::string> words;
+  const auto add = [&](std::string name, std::string value) {
+    words.push_back("--" + std::move(name));
+    words.push_back(std::move(value));
+  };
+  add("workload", *run.workload);
+  add("nodes", std::to_string(*run.nodes));
+  add("concurrency", std::to_string(*run.concurrency));
+  add("keys", std::to_string(*run.keys));
+  add("rate", fmt::format("{}/s", *run.rate));
+  add("time-limit", fmt::format("{}ms", run.duration->count() / 1'000'000));
+  add("operation-timeout", fmt::format("{}ms", run.operation_timeout->count() / 1'000'000));
+  add("reads", run.own.at("serializable").flag() ? "serializable" : run.own.at("reads").word());
+  add("seed", std::to_string(run.seed));
+  return Settings::parse(*find_verb("run"), words);
+}
+
+// Replays live, up to --tries times, until the finding recurs. Every try that fails is printed, and the worst decides.
+// The tries are counted in the reproducer's rate.
+int replay_live(Reproducer& reproducer, const Settings& asked, Console& console) {
+  triage::Replay replay(reproducer, asked.given("tries") ? asked.number("tries") : 1);
+  std::string failed_try;  // the verdict.json of the last try that had only other findings
+  const auto judge = [&](const triage::ReportOutcome& report, const ReportInput& input) -> std::optional<std::string> {
+    if (input.ending != Ending::judged) return "";
+    const RunOutcome found = outcome_of(input);
+    report(found);
+    if (!replay.needs_try() && (!found.findings.empty() || failed_try.empty())) {
+      failed_try.clear();
+      return replay.summary();
+    }
+    if (found.findings.empty()) return std::nullopt;
+    failed_try = render_verdict_json(input);
+    if (console.json()) return std::nullopt;
+    return fmt::format("try {} failed in another way", replay.tries());
+  };
+
+  int code = 0;
+  replay.run([&](const Reproducer& next, const triage::ReportOutcome& report) {
+    code = run_schedule(to_settings(next.run.fitted_to(next.episode)), next.schedule(), console,
+                        std::bind_front(judge, report));
+  });
+  reproducer.rate = replay.rate();
+  if (failed_try.empty() || code == interrupted_exit) return code;
+  if (!console.json()) console.result("again:  " + replay.summary() + "\n");
+  if (console.json() && (code == 0 || code == unknown_exit)) console.result(failed_try + "\n");
+  return invalid_exit;
+}
+
+int replay_recorded_live(Settings recorded, const std::filesystem::path& source, const Settings& asked,
+                         Console& console) {
+  if (recorded.flag("deterministic")) {
+    if (auto chosen = choose_tested_system(recorded, source, asked, console); !chosen)
+      return fail(chosen.error(), console);
+    return replay_exactly(std::move(recorded), source, console);
+  }
+  // The argument may be the link `latest`, which the replay moves.
+  std::error_code ignored;
+  const std::filesystem::path directory = std::filesystem::canonical(source, ignored);
+  auto read = triage::read_reproducer(directory, asked.text("finding"), read_run_options);
+  const auto has_changed = read ? choose_tested_system(read.value().run, source, asked, console) : read.error();
+  if (!has_changed) return fail(has_changed.error(), console);
+  for (const Finding& finding : read.value().findings)
+    console.note("looking for: " + harmless_line(finding_name(finding)));
+  const int code = replay_live(read.value(), asked, console);
+  if (!has_changed.value() && !read.value().findings.empty()) store_rate(directory, read.value(), read_run_options);
+  return code;
+}
+
+// Refuses the options that would be ignored.
+Result<void> check_replay_options(const Settings& settings, bool is_simulated) {
+  std::vector<std::string> modes;
+  for (const char* name : option_names("confirm", "bisect", "save", "in")) {
+    if (settings.asks_for(name)) modes.push_back(fmt::format("--{}", name));
+  }
+  if (modes.size() > 1) return Error::bad_input(modes[0] + " cannot be used with " + modes[1], "remove one of them");
+  const bool follows_finding = !modes.empty() && !settings.given("in");
+  if (is_simulated && (follows_finding || settings.given("finding") || !settings.deferred_keys().empty()))
+    return Error::bad_input("--confirm, --bisect, --save, --finding and --set apply only to live runs",
+                            "a simulated run repeats exactly, and `faultline shrink --save` keeps it as a test");
+  return {};
+}
+
+}  // namespace
+
+int replay_command(const Settings& settings, Console& console) {
+  const std::string& source = settings.arguments()[0];
+  std::error_code ignored;
+  const bool is_in_simulator = settings.text("in") == "sim" || source.ends_with(".json") ||
+                               std::filesystem::exists(source + "/simulation.json", ignored);
+  if (auto fitting = check_replay_options(settings, is_in_simulator); !fitting) return fail(fitting.error(), console);
+  if (settings.given("save")) return save_finding(settings, console);
+  if (settings.flag("confirm") || settings.flag("bisect") || (names_saved_findings(source) && !is_in_simulator))
+    return confirm_findings(settings, console);
+  auto opened = open_recorded(source);
+  if (!opened) return fail(opened.error(), console);
+  Recorded& recorded = opened.value();
+  const std::string world = settings.text("in").empty() ? (recorded.scenario ? "sim" : "live") : settings.text("in");
+  if (recorded.scenario && world == "sim")
+    return simulate(recorded.scenario->run, *recorded.scenario, source, "", console);
+  if (recorded.scenario) {
+    auto drawn = cli::drawn(recorded.scenario->run);
+    if (!drawn) return fail(drawn.error(), console);
+    auto schedule = recorded.directory ? schedule_in(*recorded.directory) : Result<Schedule>(*drawn.value().schedule);
+    if (!schedule) return fail(schedule.error(), console);
+    auto live = live_settings(drawn.value());
+    if (!live) return fail(live.error(), console);
+    Reproducer reproducer{.run = to_recorded(std::move(live).value()),
+                          .episode = aimed_at_roles(std::move(schedule).value())};
+    if (auto chosen = choose_tested_system(reproducer.run, source, settings, console); !chosen)
+      return fail(chosen.error(), console);
+    return replay_live(reproducer, settings, console);
+  }
+  if (world == "live") return replay_recorded_live(std::move(*recorded.live), source, settings, console);
+  auto schedule = schedule_in(*recorded.directory);
+  if (!schedule) return fail(schedule.error(), console);
+  // Runs of earlier versions tell the node that led.
+  schedule = aimed_at_roles(std::move(schedule).value());
+  auto run = simulated(*recorded.live, schedule.value());
+  if (!run) return fail(run.error(), console);
+  const auto exist = all_exist(schedule.value(), "in the simulator", [&](const Fault& fault) {
+    return sim::supports(target_of(run.value()), run.value(), fault);
+  });
+  if (!exist) return fail(exist.error(), console);
+  return simulate(std::move(run).value(), {}, source, " --in sim", console);
+}
+
+}  // namespace faultline::cli

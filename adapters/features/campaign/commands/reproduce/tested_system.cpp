@@ -1,0 +1,98 @@
+#include "tested_system.hpp"
+
+#include <faultline/systems/record.hpp>
+
+#include <fmt/format.h>
+
+#include "adapters/features/deployment/options/deployment_options.hpp"
+#include "adapters/options/units.hpp"
+#include "adapters/platform/read_file.hpp"
+#include "adapters/platform/spelling.hpp"
+#include "conversion.hpp"
+
+namespace faultline::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+bool note_changed_files(const Settings& run, const fs::path& source, Console& console) {
+  const fs::path record_path = source / systems::record_file;
+  const auto record = read_file(record_path);
+  if (!record) return false;
+  const auto system = systems::read_description(run.description_path(), run.parameters());
+  if (!system) return true;  // the run says why
+  const std::vector<std::string> changed = systems::changed_since(record.value(), system.value());
+  if (!changed.empty())
+    console.note(fmt::format("changed since the recorded run: {}; {} has the description that it tested",
+                             join(changed, ", "), record_path.string()));
+  return !changed.empty();
+}
+
+// A bundle leaves compiled programs out. Returns whether the recorded system is still there to stand in for its copy.
+bool needs_original(const Settings& run, const fs::path& bundle, Console& console) {
+  const auto record = read_file(bundle / systems::record_file);
+  if (!record) return false;
+  const std::string missing = harmless_line(join(systems::files_missing_in(record.value(), bundle / "system"), ", "));
+  if (missing.empty()) return false;
+  const auto original = systems::read_description(triage::original_description(bundle), run.parameters());
+  if (original && systems::changed_since(record.value(), original.value()).empty()) {
+    console.note("the bundle lacks " + missing + ", so the recorded system runs, which has not changed");
+    return true;
+  }
+  // The nodes may not need these files. If they do, this explains their failure, so --quiet must not hide it.
+  console.error(fmt::format(
+      "warning: the bundle lacks {}, and the recorded system has changed or is not here; name your description with "
+      "--system, or add what is missing to {}",
+      missing, harmless_line((bundle / "system").string())));
+  return false;
+}
+
+}  // namespace
+
+Result<bool> choose_tested_system(Settings& run, const fs::path& source, const Settings& asked, Console& console) {
+  const bool wants_current = asked.flag("confirm") || asked.flag("bisect") || asked.given("save");
+  if (wants_current && strikes_deployment(run))
+    return Error::bad_input(source.string() + ": this run struck a running cluster, so it is not repeated unattended",
+                            "repeat it once with `faultline run` and its run.toml");
+  const bool has_copy = triage::is_bundle(source) && run.given("system") && !asked.given("system");
+  const bool runs_copy = has_copy && !wants_current && !needs_original(run, source, console);
+  if (has_copy && !runs_copy) {
+    const std::string original = triage::original_description(source);
+    if (std::error_code ignored; !fs::exists(original, ignored))
+      return Error::bad_input(fmt::format("{} has only the old copy of the system, and {} does not exist here",
+                                          source.string(), harmless_line(original)),
+                              "name your current description with --system");
+    run.set("system", original);
+  }
+  const bool has_other_binary = asked.given("binary") && asked.text("binary") != run.text("binary");
+  if (asked.given("system")) run.unset("target");
+  const bool was_deterministic = run.flag("deterministic");
+  for (const char* name : option_names("system", "binary", "out", "check-time-limit", "deterministic")) {
+    if (asked.given(name)) run.set(name, asked.text(name));
+  }
+  const Settings before_set = run;  // What --set changes is no change of a file.
+  if (auto set = run.set_keys(asked.deferred_keys()); !set) return set.error();
+
+  const bool has_other_timing = asked.given("deterministic") && (asked.flag("deterministic") || was_deterministic);
+  bool has_changed = has_other_binary || !asked.deferred_keys().empty() || has_other_timing;
+  if (runs_copy) {
+    console.note("system: the bundle's copy, as it was when the finding was made; --system names your current one");
+  } else if (run.is_described()) {
+    console.note("system: " + harmless_line(path_from_here(run.description_path())));
+    has_changed = note_changed_files(before_set, source, console) || has_changed;
+  } else if (!run.given("endpoints")) {
+    console.note("system: " +
+                 harmless_line(run.given("binary") ? run.text("binary") : "the installed " + run.text("target")));
+  }
+  return has_changed;
+}
+
+Result<bool> choose_tested_system(triage::RecordedOptions& run, const fs::path& source, const Settings& asked,
+                                  Console& console) {
+  Settings settings = to_settings(run);
+  auto has_changed = choose_tested_system(settings, source, asked, console);
+  if (has_changed) run = to_recorded(std::move(settings));
+  return has_changed;
+}
+
+}  // namespace faultline::cli

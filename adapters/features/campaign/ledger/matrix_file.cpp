@@ -1,0 +1,667 @@
+#include "matrix_file.hpp"
+
+#include <faultline/text.hpp>
+
+#include <fmt/format.h>
+#include <toml++/toml.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <optional>
+#include <set>
+
+#include "adapters/platform/toml_text.hpp"
+#include "keys.hpp"
+#include "nemesis/suite/scripts/catalogue.hpp"
+#include "run_options.hpp"
+
+namespace faultline::campaign {
+
+namespace {
+
+constexpr std::uint64_t most_seeds = 1'000'000;
+
+Place place_of(const toml::source_region& region) { return {region.begin.line, region.begin.column}; }
+
+template <class Names>
+std::string near_text(std::string_view word, const Names& names) {
+  const std::vector<std::string_view> views(std::begin(names), std::end(names));
+  const std::string_view near = nearest(word, views);
+  return near.empty() ? "" : fmt::format("; did you mean '{}'?", near);
+}
+
+const VerbSpec& verb_of(bool simulated) { return *find_verb(simulated ? "sim" : "run"); }
+
+// A key of a campaign may also be an option under the name that another tool has for it.
+template <class Names>
+std::string near_option_text(std::string_view word, const Names& names) {
+  const std::vector<std::string_view> views(std::begin(names), std::end(names));
+  const std::string_view meant = meant_option(word, views);
+  return meant.empty() ? "" : fmt::format("; did you mean '{}'?", meant);
+}
+
+// The built-in target `sim` is the in-tree Raft in the simulator.
+bool is_simulated_by_name(std::string_view name, const toml::table& keys) {
+  const auto is_given = [&keys](const char* key) { return keys.contains(key); };
+  return name == "sim" && std::ranges::none_of(std::array{"target", "system", "endpoints", "inventory"}, is_given);
+}
+
+// `targets.etcd = { rate = "50/s" }` means etcd, and not the default of --target.
+void imply_target_by_name(Subject& target) {
+  const bool names_a_system = target.options.contains("target") || target.options.contains("system");
+  if (names_a_system || !why_not_for(target, "target", target.name).empty()) return;
+  target.options["target"] = target.name;
+  target.is_target_implied = true;
+}
+
+class Reader {
+ public:
+  explicit Reader(MatrixFile& file) : file_(file) {}
+
+  void read_campaign(const toml::table& table) {
+    read_keys(table);
+    if (file_.matrix.hunt) return complete_hunt(table);
+    if (!table.contains("name")) problem({1, 1}, "the campaign has no name: write name = \"nightly\"");
+    if (!table.contains("matrix") && !table.contains("canary") && !table.contains("finding"))
+      problem({1, 1}, "the campaign has no runs: write a [matrix] with target, workload, nemesis and seeds");
+  }
+
+  void read_keys(const toml::table& table) {
+    for (const auto& [key, node] : table) {
+      const std::string name(key.str());
+      if (name == "name") {
+        if (const auto text = string_of(node, "name")) file_.matrix.name = *text;
+        if (!plain(file_.matrix.name))
+          problem(place_of(node.source()), "name: use only letters, digits, '-', '_' and '.'");
+      } else if (name == "history") {
+        if (const auto text = string_of(node, "history")) file_.matrix.history = *text;
+      } else if (name == "budget") {
+        if (const auto* budget = table_of(node, "budget")) read_budget(*budget);
+      } else if (name == "targets") {
+        if (const auto* targets = table_of(node, "targets")) read_targets(*targets);
+      } else if (name == "matrix" || name == "canary") {
+        each_table(node, name, [&](const toml::table& block) { file_.blocks.push_back(read_block(block, name)); });
+      } else if (name == "finding") {
+        each_table(node, name, [&](const toml::table& block) { read_finding(block); });
+      } else if (name == "hunt") {
+        if (const auto* hunt = table_of(node, "hunt")) read_hunt(*hunt);
+      } else if (name == "known") {
+        read_known_list(node);
+      } else {
+        problem(place_of(key.source()), fmt::format("unknown key '{}'{}", name, near_text(name, keys_in("Top level"))));
+      }
+    }
+  }
+
+  // For each etcd among the targets that have runs. REQUIRES: all targets are known.
+  void add_known_bugs_of_etcd() {
+    if (!etcd_list_) return;
+    constexpr std::string_view shipped =
+#include "etcd_known.inc"
+        ;
+    std::set<std::string> used{file_.hunted.text};
+    for (const Block& block : file_.blocks) {
+      for (const Item& target : block.targets) used.insert(target.text);
+    }
+    const std::size_t before = file_.matrix.known.size();
+    for (const Subject& target : file_.matrix.targets) {
+      const Options& options = target.options;
+      const bool is_etcd = options.contains("target") ? options.at("target") == "etcd"
+                                                      : options.contains("endpoints") && !options.contains("system");
+      if (!is_etcd || !used.contains(target.name)) continue;
+      for (const toml::table list = parse_toml(shipped); const toml::node& table : *list["known"].as_array()) {
+        read_known(*table.as_table());
+        file_.matrix.known.back().scope.target = target.name;
+      }
+    }
+    if (file_.matrix.known.size() == before) problem(*etcd_list_, R"(known = "etcd": no target is an etcd; remove it)");
+  }
+
+  // Of [[known]]: to be looked up when all targets are read.
+  [[nodiscard]] const std::vector<Item>& known_targets() const { return known_targets_; }
+
+ private:
+  void problem(Place place, std::string text) { file_.problems.push_back({place, std::move(text)}); }
+
+  static bool plain(const std::string& name) {
+    return !name.empty() && name.front() != '.' && std::all_of(name.begin(), name.end(), [](char c) {
+      return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_' ||
+             c == '.';
+    });
+  }
+
+  std::optional<std::string> string_of(const toml::node& node, std::string_view what) {
+    if (const auto* text = node.as_string(); text && !(**text).empty()) return **text;
+    problem(place_of(node.source()), fmt::format("{}: expected a quoted string", what));
+    return std::nullopt;
+  }
+
+  const toml::table* table_of(const toml::node& node, std::string_view what) {
+    if (!node.is_table()) problem(place_of(node.source()), fmt::format("{} is a table: [{}]", what, what));
+    return node.as_table();
+  }
+
+  template <class Take>
+  void each_table(const toml::node& node, std::string_view what, const Take& take) {
+    if (const auto* one = node.as_table()) return take(*one);
+    const auto* several = node.as_array();
+    if (several == nullptr) return problem(place_of(node.source()), fmt::format("{} is a table: [[{}]]", what, what));
+    for (const toml::node& item : *several) {
+      if (const auto* one = item.as_table()) {
+        take(*one);
+      } else {
+        problem(place_of(item.source()), fmt::format("{} is a table: [[{}]]", what, what));
+      }
+    }
+  }
+
+  // A text, or a list of texts; an inner list is one text with commas.
+  std::vector<Item> texts_of(const toml::node& node, std::string_view what) {
+    std::vector<Item> items;
+    const auto add = [&](const toml::node& one) {
+      if (const auto* inner = one.as_array(); inner && !inner->empty()) {
+        std::vector<std::string> parts;
+        for (const toml::node& part : *inner) {
+          if (const auto text = string_of(part, what)) parts.push_back(*text);
+        }
+        return items.push_back({join(parts, ","), place_of(one.source())});
+      }
+      if (const auto text = string_of(one, what)) items.push_back({*text, place_of(one.source())});
+    };
+    if (const auto* list = node.as_array()) {
+      if (list->empty())
+        problem(place_of(node.source()),
+                fmt::format("{}: an empty list leaves nothing to run: name at least one, or leave the key out", what));
+      for (const toml::node& one : *list) add(one);
+    } else {
+      add(node);
+    }
+    return items;
+  }
+
+  // The plan holds a flag as "true" or "false", however the file spells it.
+  std::optional<std::string> option_text(const OptionSpec& option, const toml::node& node) {
+    auto text = written_text(option, node);
+    if (text && option.kind == OptionKind::flag) return with_usual_names(option, *text);
+    return text;
+  }
+
+  std::optional<std::string> written_text(const OptionSpec& option, const toml::node& node) {
+    if (const auto* text = node.as_string()) return **text;
+    if (const auto* flag = node.as_boolean(); flag && option.kind == OptionKind::flag) return **flag ? "true" : "false";
+    if (const auto* integer = node.as_integer()) return std::to_string(**integer);
+    if (const auto* real = node.as_floating_point()) return fmt::format("{}", **real);
+    if (const auto* list = node.as_array(); list && option.kind == OptionKind::list) {
+      std::vector<std::string> parts;
+      for (const toml::node& item : *list) {
+        if (const auto text = string_of(item, option.name)) parts.push_back(*text);
+      }
+      return join(parts, ",");
+    }
+    problem(place_of(node.source()), fmt::format("{}: a {} cannot be read from this type", option.name,
+                                                 option.placeholder.empty() ? "true or false" : option.placeholder));
+    return std::nullopt;
+  }
+
+  void read_hunt(const toml::table& table) {
+    Hunt& hunt = file_.matrix.hunt.emplace();
+    for (const auto& [key, node] : table) {
+      const Place place = place_of(node.source());
+      if (key == "target") {
+        file_.hunted = {string_of(node, "target").value_or(""), place};
+      } else if (key == "regressions") {
+        hunt.regressions = string_of(node, "regressions").value_or("");
+      } else if (key == "workloads") {
+        for (Item& item : texts_of(node, "workloads")) {
+          if (const std::string why = why_not_for({}, "workload", item.text); !why.empty()) problem(item.place, why);
+          hunt.workloads.push_back(std::move(item.text));
+        }
+      } else if (key == "seed" && node.value_or(std::int64_t{-1}) >= 0) {
+        hunt.seed = node.value_or(std::uint64_t{0});
+      } else {
+        problem(place, key == "seed" ? "hunt.seed: expected a whole number from 0"
+                                     : fmt::format("unknown key 'hunt.{}'{}", key.str(),
+                                                   near_text(key.str(), keys_in("[hunt]"))));
+      }
+    }
+    if (!table.contains("target")) problem(place_of(table.source()), R"(hunt: no target: write target = "etcd")");
+  }
+
+  void complete_hunt(const toml::table& file) {
+    if (!file.contains("name")) file_.matrix.name = file_.hunted.text;
+    if (!file["budget"]["total"]) file_.matrix.budget.total = std::chrono::minutes(10);
+    if (!file_.blocks.empty())
+      problem(file_.blocks.front().place, "a hunt plans its own runs: move this to another file");
+  }
+
+  // nullptr: it is none.
+  Duration* limit_of(std::string_view name) {
+    Budget& budget = file_.matrix.budget;
+    if (name == "run") return &budget.run;
+    if (name == "total") return &budget.total;
+    if (name == "shrink") return &budget.shrink;
+    return name == "shrink-live" ? &budget.shrink_live : nullptr;
+  }
+
+  void read_budget(const toml::table& table) {
+    Budget& budget = file_.matrix.budget;
+    for (const auto& [key, node] : table) {
+      const std::string name(key.str());
+      const Place place = place_of(node.source());
+      if (Duration* limit = limit_of(name); limit != nullptr) {
+        const auto text = string_of(node, name);
+        if (!text) continue;
+        const auto parsed = parse_duration(*text);
+        if (!parsed || parsed.value() < Duration::zero() ||
+            (parsed.value() == Duration::zero() && name != "shrink-live")) {
+          problem(place, fmt::format(R"(budget.{} = "{}": a duration needs a unit: "30s", "5m")", name,
+                                     escape_controls(*text)));
+        } else {
+          *limit = parsed.value();
+        }
+      } else if (name == "disk") {
+        const auto text = string_of(node, name);
+        const auto parsed = text ? parse_size(*text) : std::nullopt;
+        if (parsed) budget.disk = *parsed;
+        if (text && !parsed)
+          problem(place,
+                  fmt::format(R"(budget.disk = "{}": a size needs a unit: "512MiB", "4GiB")", escape_controls(*text)));
+      } else if (std::ranges::count(keys_in("[budget]"), name) > 0) {
+        constexpr std::int64_t most = 1'000'000;
+        const auto* number = node.as_integer();
+        if (number == nullptr || **number < 0 || **number > most) {
+          problem(place, fmt::format("budget.{}: expected a whole number from 0 to {}", name, most));
+          continue;
+        }
+        const auto n = static_cast<std::size_t>(**number);
+        (name == "parallel"        ? budget.parallel
+         : name == "parallel-live" ? budget.parallel_live
+         : name == "retries"       ? budget.retries
+                                   : budget.candidates) = n;
+      } else {
+        problem(place_of(key.source()),
+                fmt::format("unknown key 'budget.{}'{}", name, near_text(name, keys_in("[budget]"))));
+      }
+    }
+  }
+
+  void read_targets(const toml::table& table) {
+    for (const auto& [key, node] : table) {
+      const auto* keys = table_of(node, fmt::format("targets.{}", key.str()));
+      if (keys == nullptr) continue;
+      Subject target{.name = std::string(key.str()), .options = {}, .versions = {}, .place = place_of(key.source())};
+      if (!plain(target.name))
+        problem(target.place,
+                fmt::format("targets.{}: use only letters, digits, '-', '_' and '.'", escape_controls(target.name)));
+      target.simulated = is_simulated_by_name(target.name, *keys);
+      if (const toml::node* world = keys->get("world")) {
+        const auto text = string_of(*world, "world");
+        target.simulated = text && *text == "sim";
+        if (text && *text != "sim" && *text != "live")
+          problem(place_of(world->source()),
+                  fmt::format("world = \"{}\" is neither \"live\" nor \"sim\"", escape_controls(*text)));
+      }
+      for (const auto& [option, setting] : *keys) read_target_key(target, std::string(option.str()), option, setting);
+      imply_target_by_name(target);
+      file_.matrix.targets.push_back(std::move(target));
+    }
+  }
+
+  void read_target_key(Subject& target, const std::string& name, const toml::key& key, const toml::node& node) {
+    if (name == "world") return;
+    if (name == "versions") return read_versions(target, node);
+    if (name == "parameters" || name == "set") {
+      for (const auto& [dotted, items] : dotted_keys(name, node)) {
+        if (items.size() > 1) problem(items[1].place, "a list of values belongs in a [[matrix]]");
+        target.options[dotted] = items.front().text;
+      }
+      return;
+    }
+    const OptionSpec* option = find_option(verb_of(target.simulated), name);
+    if (option == nullptr || is_set_by_campaign(name))
+      return unknown_option(target.simulated, name, place_of(key.source()), true);
+    const auto text = option_text(*option, node);
+    if (!text) return;
+    if (const std::string why = why_not_for(target, name, *text); !why.empty())
+      return problem(place_of(node.source()), fmt::format("{} = {}: {}", name, escape_controls(*text), why));
+    target.options[name] = *text;
+  }
+
+  void read_versions(Subject& target, const toml::node& node) {
+    for (const Item& item : texts_of(node, "versions")) {
+      const std::size_t equals = item.text.find('=');
+      if (equals == 0 || equals == std::string::npos || equals + 1 == item.text.size()) {
+        problem(item.place, "versions: expected NAME=PATH, e.g. \"0.1=/opt/0.1/bin/faultline\"");
+      } else {
+        target.versions.push_back({item.text.substr(0, equals), item.text.substr(equals + 1)});
+      }
+    }
+  }
+
+  void unknown_option(bool simulated, const std::string& name, Place place, bool of_target) {
+    if (is_set_by_campaign(name)) return problem(place, fmt::format("'{}' is set by the campaign for each run", name));
+    std::vector<std::string_view> names;
+    for (const OptionSpec& option : verb_of(simulated).options) {
+      if (!is_set_by_campaign(option.name)) names.push_back(option.name);
+    }
+    if (of_target) std::ranges::copy(keys_in("[targets.NAME]"), std::back_inserter(names));
+    if (find_option(verb_of(!simulated), name) != nullptr) {
+      return problem(place, fmt::format("'{}' is an option of {} runs (world = \"{}\")", name,
+                                        simulated ? "live" : "simulated", simulated ? "live" : "sim"));
+    }
+    problem(place, fmt::format("unknown key '{}'{}", name, near_option_text(name, names)));
+  }
+
+  // `parameters` or `set`: each key as --set takes it, with its values.
+  Lists dotted_keys(const std::string& name, const toml::node& node) {
+    Lists keys;
+    if (const auto* table = table_of(node, name)) add_dotted_keys(keys, name == "set" ? "" : name + ".", *table);
+    return keys;
+  }
+
+  void add_dotted_keys(Lists& keys, const std::string& prefix, const toml::table& table) {
+    for (const auto& [key, node] : table) {
+      const std::string name = prefix + std::string(key.str());
+      if (node.is_table()) {
+        add_dotted_keys(keys, name + ".", *node.as_table());
+        continue;
+      }
+      const OptionSpec any_scalar{.name = name, .kind = OptionKind::flag, .placeholder = "VALUE"};
+      std::vector<Item> items;
+      const auto add = [&](const toml::node& one) {
+        if (const auto text = written_text(any_scalar, one)) items.push_back({*text, place_of(one.source())});
+      };
+      node.is_array() ? void(std::ranges::for_each(*node.as_array(), add)) : add(node);
+      if (items.empty() || name.find('.') == std::string::npos) {
+        problem(place_of(node.source()),
+                fmt::format("{}: expected a dotted key with at least one value", escape_controls(name)));
+      } else {
+        keys.emplace_back(name, std::move(items));
+      }
+    }
+  }
+
+  // It replaces what the block has for that key.
+  void read_block_key(Block& block, const toml::key& key, const toml::node& node) {
+    const std::string name(key.str());
+    const auto forget = [&block](const std::string& option) {
+      std::erase_if(block.fixed, [&](const auto& entry) { return entry.first == option; });
+      std::erase_if(block.lists, [&](const auto& entry) { return entry.first == option; });
+    };
+    if (name == "target") {
+      block.targets = texts_of(node, name);
+    } else if (name == "workload") {
+      block.workloads = texts_of(node, name);
+    } else if (name == "nemesis") {
+      if (block.is_control) forget("schedule");
+      block.mixes = texts_of(node, name);
+    } else if (name == "seeds") {
+      block.seeds.clear();
+      read_seeds(block, node);
+    } else if (name == "swarm") {
+      block.swarm.clear();
+      if (const auto* swarm = table_of(node, "swarm")) read_lists(block.swarm, *swarm);
+    } else if (name == "parameters" || name == "set") {
+      for (auto& [dotted, items] : dotted_keys(name, node)) {
+        forget(dotted);
+        items.size() == 1 ? void(block.fixed.emplace_back(dotted, items.front()))
+                          : void(block.lists.emplace_back(dotted, std::move(items)));
+      }
+    } else {
+      forget(name);
+      read_option(block, name, key, node, !block.canary.empty());
+    }
+  }
+
+  // `what`: "matrix", "canary" or "finding".
+  Block read_block(const toml::table& table, const std::string& what) {
+    Block block{.place = place_of(table.source()), .canary = {}, .seeds = {}, .fixed = {}, .lists = {}, .swarm = {}};
+    const bool is_expected = what != "matrix";
+    if (is_expected && table.contains("name")) block.canary = string_of(*table.get("name"), "name").value_or("");
+    for (const auto& [key, node] : table) {
+      const std::string name(key.str());
+      const bool is_of_finding = name == "what" || name == "status" || name == "source" || name == "control";
+      if (is_expected && name == "expect") {
+        block.expect = texts_of(node, "expect");
+      } else if (!(is_expected && name == "name") && !(what == "finding" && is_of_finding)) {
+        read_block_key(block, key, node);
+      }
+    }
+    if (!table.contains("target"))
+      problem(block.place, fmt::format("{}: target is missing: write target = [\"raft\"]", what));
+    if (!table.contains("seeds"))
+      problem(block.place, fmt::format("{}: seeds is missing: write seeds = \"1..10\"", what));
+    if (is_expected && !table.contains("name")) problem(block.place, what + ": no name");
+    if (is_expected && !table.contains("expect"))
+      problem(block.place, what + ": expect is missing: write expect = [\"stale-read\"]");
+    return block;
+  }
+
+  void read_finding(const toml::table& table) {
+    Block block = read_block(table, "finding");
+    for (const auto& [key, text] : {std::pair("what", &block.finding.what),
+                                    {"status", &block.finding.status},
+                                    {"source", &block.finding.source}}) {
+      if (const toml::node* node = table.get(key)) *text = string_of(*node, key).value_or("");
+    }
+    const toml::table* changes = table["control"].as_table();
+    if (changes == nullptr || !table.contains("what") || !table.contains("status"))
+      return problem(block.place, R"(finding: it needs what = "…", status = "documented" and control = { … })");
+    Block control = block;
+    control.is_control = true;
+    for (const auto& [key, node] : *changes) read_block_key(control, key, node);
+    file_.blocks.push_back(std::move(block));
+    file_.blocks.push_back(std::move(control));
+  }
+
+  void read_option(Block& block, const std::string& name, const toml::key& key, const toml::node& node, bool canary) {
+    const OptionSpec* option = find_option(*find_verb("run"), name);
+    if (option == nullptr) option = find_option(*find_verb("sim"), name);
+    if (option == nullptr || is_set_by_campaign(name)) {
+      if (is_set_by_campaign(name)) return unknown_option(false, name, place_of(key.source()), false);
+      std::set<std::string_view> names{"swarm", "parameters", "set"};
+      if (canary) names.insert({"name", "expect"});
+      names.insert("seeds");
+      for (const char* verb : {"run", "sim"}) {
+        for (const OptionSpec& known : find_verb(verb)->options) {
+          if (!is_set_by_campaign(known.name)) names.insert(known.name);
+        }
+      }
+      return problem(place_of(key.source()), fmt::format("unknown key '{}'{}", name, near_option_text(name, names)));
+    }
+    const auto* list = node.as_array();
+    if (list != nullptr && option->kind != OptionKind::list) {
+      std::vector<Item> items;
+      for (const toml::node& item : *list) {
+        if (const auto text = option_text(*option, item)) items.push_back({*text, place_of(item.source())});
+      }
+      if (list->empty())
+        problem(place_of(node.source()),
+                fmt::format("{}: an empty list leaves nothing to run: name at least one, or leave the key out", name));
+      if (!items.empty()) block.lists.emplace_back(name, std::move(items));
+      return;
+    }
+    if (const auto text = option_text(*option, node))
+      block.fixed.emplace_back(name, Item{*text, place_of(node.source())});
+  }
+
+  void read_lists(Lists& lists, const toml::table& table) {
+    for (const auto& [key, node] : table) {
+      const std::string name(key.str());
+      if (name == "parameters" || name == "set") {
+        std::ranges::move(dotted_keys(name, node), std::back_inserter(lists));
+        continue;
+      }
+      const OptionSpec* option = find_option(*find_verb("run"), name);
+      if (option == nullptr) option = find_option(*find_verb("sim"), name);
+      if (option == nullptr || is_set_by_campaign(name)) {
+        unknown_option(false, name, place_of(key.source()), false);
+        continue;
+      }
+      std::vector<Item> items;
+      if (const auto* list = node.as_array()) {
+        for (const toml::node& item : *list) {
+          if (const auto text = option_text(*option, item)) items.push_back({*text, place_of(item.source())});
+        }
+      }
+      if (items.empty()) {
+        problem(place_of(node.source()), fmt::format("swarm.{}: expected a list to sample from", name));
+      } else {
+        lists.emplace_back(name, std::move(items));
+      }
+    }
+  }
+
+  void read_seeds(Block& block, const toml::node& node) {
+    const auto bad = [&] {
+      problem(place_of(node.source()), R"(seeds: a range "1..20" or a list [1, 7, 9] is expected)");
+    };
+    if (const auto* list = node.as_array()) {
+      for (const toml::node& item : *list) {
+        const auto* number = item.as_integer();
+        if (number == nullptr || **number < 0) return bad();
+        block.seeds.push_back(static_cast<std::uint64_t>(**number));
+      }
+      return list->empty() ? bad() : void();
+    }
+    const auto* text = node.as_string();
+    if (text == nullptr) return bad();
+    const std::string_view view(**text);
+    const std::size_t dots = view.find("..");
+    std::uint64_t first = 0, last = 0;
+    const auto parse = [](std::string_view digits, std::uint64_t& n) {
+      const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), n);
+      return error == std::errc{} && end == digits.data() + digits.size();
+    };
+    if (dots == std::string_view::npos ? !(parse(view, first) && parse(view, last))
+                                       : !(parse(view.substr(0, dots), first) && parse(view.substr(dots + 2), last)))
+      return bad();
+    if (last < first)
+      return problem(place_of(node.source()), fmt::format("seeds = \"{}\" ends before it begins", view));
+    if (last - first >= most_seeds)
+      return problem(place_of(node.source()), fmt::format("seeds = \"{}\": more than {} seeds", view, most_seeds));
+    for (std::uint64_t seed = first; seed <= last; ++seed) block.seeds.push_back(seed);
+  }
+
+  void read_known_list(const toml::node& node) {
+    if (const auto* several = node.as_array()) {
+      for (const toml::node& item : *several) read_known_list(item);
+    } else if (const auto* table = node.as_table()) {
+      read_known(*table);
+    } else if (node.value_or(std::string()) == "etcd") {
+      etcd_list_ = place_of(node.source());
+    } else {
+      problem(place_of(node.source()), R"(known is a table: [[known]], or the word "etcd")");
+    }
+  }
+
+  void read_known(const toml::table& table) {
+    KnownFinding known;
+    const std::map<std::string, std::string*> texts{{"target", &known.scope.target},
+                                                    {"workload", &known.scope.workload},
+                                                    {"nemesis", &known.scope.nemesis},
+                                                    {"signature", &known.signature},
+                                                    {"says", &known.says},
+                                                    {"why", &known.why}};
+    for (const auto& [key, node] : table) {
+      const std::string name(key.str());
+      if (name == "until") {
+        const auto* date = node.as_date();
+        if (date == nullptr) {
+          problem(place_of(node.source()), "until: expected a date without quotes, e.g. until = 2027-03-01");
+        } else {
+          known.until = fmt::format("{:04}-{:02}-{:02}", (**date).year, (**date).month, (**date).day);
+        }
+      } else if (name == "class") {
+        for (Item& item : texts_of(node, name)) known.classes.push_back(std::move(item.text));
+      } else if (name == "cause") {
+        for (Item& item : texts_of(node, name)) known.causes.push_back(std::move(item.text));
+      } else if (name == "tests") {
+        for (Item& item : texts_of(node, name)) {
+          if (const auto test = suite::find_test(item.text); !test)
+            problem(item.place,
+                    "tests: " + test.error().message + "; name whole tests, as `faultline suite --list` does");
+          known.tests.push_back(std::move(item.text));
+        }
+      } else if (texts.contains(name)) {
+        const auto text = string_of(node, name);
+        if (text) *texts.at(name) = *text;
+        if (name == "target") known_targets_.push_back({text.value_or(""), place_of(node.source())});
+      } else {
+        problem(place_of(key.source()),
+                fmt::format("unknown key 'known.{}'{}", name, near_text(name, keys_in("[[known]]"))));
+      }
+    }
+    const bool names_a_finding = !known.causes.empty() || !known.classes.empty();
+    for (const std::string_view needed : {"target", "cause", "until", "why"}) {
+      const bool is_given = needed == "cause" ? names_a_finding : table.contains(needed);
+      if (!is_given)
+        problem(
+            place_of(table.source()),
+            fmt::format("known: {} is missing: a known failure needs target, cause or class, why and until", needed));
+    }
+    file_.matrix.known.push_back(std::move(known));
+  }
+
+  MatrixFile& file_;
+  std::vector<Item> known_targets_;
+  std::optional<Place> etcd_list_;
+};
+
+MatrixFile read_into(MatrixFile file, std::string_view path, std::string_view bytes,
+                     void (Reader::*read)(const toml::table&)) {
+  toml::table table;
+  try {
+    table = parse_toml(bytes, path);
+  } catch (const toml::parse_error& error) {
+    file.problems.push_back({place_of(error.source()), without_escapes(error.description())});
+    return file;
+  }
+  Reader reader(file);
+  (reader.*read)(table);
+  const auto offer = [&targets = file.matrix.targets](std::string_view name, std::string_view system, bool simulated) {
+    if (std::any_of(targets.begin(), targets.end(), [&](const Subject& own) { return own.name == name; })) return;
+    targets.push_back(
+        {.name = std::string(name), .simulated = simulated, .options = {{"target", std::string(system)}}});
+  };
+  for (const live::TargetFacts& facts : target_facts) offer(facts.name, facts.name, false);
+  for (const std::string& name : split(catalogue_names(), '|')) offer(name, name, false);
+  offer("sim", target_facts.front().name, true);
+  reader.add_known_bugs_of_etcd();
+  std::vector<std::string_view> names;
+  for (const Subject& target : file.matrix.targets) names.push_back(target.name);
+  for (const Item& item : reader.known_targets()) {
+    if (!item.text.empty() && std::find(names.begin(), names.end(), item.text) == names.end()) {
+      file.problems.push_back({item.place, fmt::format("known: there is no target '{}'{}", escape_controls(item.text),
+                                                       near_text(item.text, names))});
+    }
+  }
+  return file;
+}
+
+}  // namespace
+
+std::string why_not_for(const Subject& target, std::string_view option, std::string_view text) {
+  if (!target.simulated && option.find('.') != std::string_view::npos) return {};  // `run` checks the keys of --set
+  if (!target.simulated && text == "default" && (option == "workload" || option == "nemesis")) return {};
+  const OptionSpec* spec = find_option(verb_of(target.simulated), option);
+  if (spec == nullptr) {
+    return fmt::format("target '{}' is {}, and {} runs have no such option", target.name,
+                       target.simulated ? "simulated" : "live", target.simulated ? "simulated" : "live");
+  }
+  return why_not(*spec, text).value_or("");
+}
+
+MatrixFile read_matrix_file(std::string_view path, std::string_view bytes) {
+  return read_into({}, path, bytes, &Reader::read_campaign);
+}
+
+MatrixFile read_known_file(std::string_view path, std::string_view bytes, const Subject& tested) {
+  MatrixFile file;
+  file.matrix.targets.push_back(tested);
+  file.hunted.text = tested.name;
+  return read_into(std::move(file), path, bytes, &Reader::read_keys);
+}
+
+}  // namespace faultline::campaign

@@ -1,0 +1,86 @@
+#include <faultline/live/leftovers.hpp>
+#include <faultline/nemesis.hpp>
+
+#include <fmt/format.h>
+
+#include <thread>
+
+#include "running_target.hpp"
+
+namespace faultline::live {
+
+namespace {
+
+constexpr std::string_view all_runs = "faultline/";
+
+}  // namespace
+
+// As fresh_run_id() makes them: whatever else lies there is somebody's own.
+bool is_folder_of_run(std::string_view folder) {
+  folder.remove_prefix(all_runs.size());
+  folder.remove_suffix(1);
+  return folder.size() == 8 && folder.find_first_not_of("abcdefghijklmnopqrstuvwxyz234567") == folder.npos;
+}
+
+SystemEvent split_event(const std::array<NodeName, 2>& nodes, const std::array<std::string, 2>& ids) {
+  return {.kind = SystemEvent::Kind::diverged,
+          .nodes = {nodes[0], nodes[1]},
+          .what = "different cluster ids",
+          .line = fmt::format("{} has the cluster id {}, and {} has {}: they are two clusters", nodes[0], ids[0],
+                              nodes[1], ids[1]),
+          .detail = "A member that starts without its data may found a cluster of its own."};
+}
+
+RunningTarget::RunningTarget(EndpointsOptions options)
+    : options_(std::move(options)),
+      key_prefix_(fmt::format("{}{}/", all_runs, options_.run_id.empty() ? fresh_run_id() : options_.run_id)) {}
+
+Result<void> RunningTarget::supports(const Fault& fault) const {
+  return Error::environment(
+      fault.kind +
+          ": faults are disabled with --endpoints, because faultline controls neither those daemons nor their network",
+      "omit --endpoints for a cluster with faults");
+}
+
+std::map<std::string, std::string> RunningTarget::unavailable_faults() const {
+  std::map<std::string, std::string> unavailable;
+  for (const Kind& kind : kinds())
+    unavailable.emplace(kind.name, supports({.kind = std::string(kind.name)}).error().to_string());
+  return unavailable;
+}
+
+Result<std::vector<RunningMember>> RunningTarget::healthy_members() {
+  std::vector<RunningMember> members;
+  for (const NodeName& node : nodes())
+    members.push_back({node, client_endpoint(node).host, false, client_endpoint(node).port});
+  return members;
+}
+
+Result<bool> RunningTarget::is_member_at(const RunningMember& member, const Endpoint& address) {
+  return address.host == member.host && address.port == member.port;
+}
+
+Result<LeftKeys> RunningTarget::remove_left_keys(Duration pause) {
+  const std::string prefix(all_runs);
+  const auto before = folders(prefix);
+  if (!before) return before.error();
+  LeftKeys left;
+  if (before.value().empty()) return left;
+  std::this_thread::sleep_for(pause);
+  const auto now = folders(prefix);
+  if (!now) return now.error();
+  for (const auto& [folder, revision] : now.value()) {
+    if (!is_folder_of_run(folder)) continue;
+    const auto known = before.value().find(folder);
+    if (known == before.value().end() || known->second != revision) {
+      left.in_use.push_back(folder);
+      continue;
+    }
+    const auto deleted = remove_folder(folder);
+    if (!deleted) return deleted.error();
+    left.removed.push_back(fmt::format("{}: {} key{}", folder, deleted.value(), deleted.value() == 1 ? "" : "s"));
+  }
+  return left;
+}
+
+}  // namespace faultline::live

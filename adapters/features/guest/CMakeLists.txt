@@ -1,0 +1,12 @@
+faultline_room(guest FEATURE WAITS DEPENDS cli_run PRIVATE fmt::fmt)
+target_compile_definitions(faultline_guest PRIVATE $<$<BOOL:${FAULTLINE_SANITIZE}>:FL_LINKS_SANITIZERS>)
+
+file(READ kernel/build guest_build)
+file(GLOB patches CONFIGURE_DEPENDS kernel/patches/*.patch)
+foreach(patch IN LISTS patches)
+  file(READ ${patch} text)
+  string(APPEND guest_patches "${text}")
+endforeach()
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS kernel/build ${patches})
+configure_file(kernel/files.hpp.in generated/guest_files.hpp @ONLY)
+target_include_directories(faultline_guest PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)

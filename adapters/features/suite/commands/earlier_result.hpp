@@ -1,0 +1,20 @@
+// What `faultline suite` takes from the suite.json of an earlier run, for --failed and --baseline.
+#pragma once
+
+#include <filesystem>
+
+#include "adapters/features/suite/planning/compare/failed_cases.hpp"
+#include "adapters/options/settings.hpp"
+
+namespace faultline::cli {
+
+// It reads the result in --out, or else those of this system back to its last whole suite.
+// Bad input: there is no result.
+Result<campaign::FailedCases> cases_to_play_again(campaign::SuiteCases cases, const Settings& settings,
+                                                  const std::string& system);
+
+// Sets the baseline of the matrix, and makes its findings known: they are not the doing of the change under test.
+// `path` is a suite's directory or its suite.json. Bad input: it is no whole result of this system.
+Result<void> add_baseline(campaign::Matrix& matrix, std::filesystem::path path);
+
+}  // namespace faultline::cli

@@ -1,0 +1,246 @@
+// faultline suite: lists the tests of the Raft suite, or plays them on a system and reports each.
+#include <faultline/formats.hpp>
+#include <faultline/text.hpp>
+
+#include <fmt/format.h>
+
+#include "adapters/cli/commands.hpp"
+#include "adapters/cli/run/configure.hpp"
+#include "adapters/features/campaign/commands/preparation.hpp"
+#include "adapters/features/campaign/commands/tested_commit.hpp"
+#include "adapters/features/suite/hunt/suite_engine.hpp"
+#include "adapters/features/suite/planning/suite_results.hpp"
+#include "adapters/platform/spelling.hpp"
+#include "adapters/run/missing_faults.hpp"
+#include "adapters/run/record/conclude.hpp"
+#include "earlier_result.hpp"
+#include "history/base/phrases.hpp"
+#include "known_option.hpp"
+#include "nemesis/fields.hpp"
+#include "problem_accounts.hpp"
+#include "suite_directory.hpp"
+#include "suite_offer.hpp"
+#include "tested_target.hpp"
+
+namespace faultline::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+// With a system, the list also says which variants do not apply to it, or cannot be tested on this machine.
+void list_tests(const campaign::SuiteCases& cases, Console& console) {
+  std::string text;
+  std::vector<Value> objects;
+  std::string_view topic;
+  for (const reports::SuiteTest& test : campaign::suite_results(cases, "").tests) {
+    if (std::exchange(topic, test.topic) != test.topic) text += fmt::format("{}\n", topic);
+    text += fmt::format("  {}: {}\n", test.name, test.title);
+    std::map<std::string, std::vector<std::string>> by_lack;
+    for (const reports::SuiteVariant& variant : test.variants) {
+      const std::string lack = fmt::format(" ({}: {})", words_of(variant.state).text, variant.detail);
+      by_lack[variant.detail.empty() ? "" : lack].push_back(variant.name);
+    }
+    for (const auto& [lack, names] : by_lack) text += fmt::format("      {}{}\n", join(names, ", "), lack);
+    objects.push_back(Value::map({{"name", test.name},
+                                  {"topic", test.topic},
+                                  {"title", test.title},
+                                  {"source", test.source},
+                                  {"variants", stored_fields::list_of_strings(by_lack[""])}}));
+  }
+  if (console.json()) text = to_json(Value::map({{"schema", 1}, {"tests", Value::list(std::move(objects))}})) + "\n";
+  console.result(text);
+}
+
+// It has no runs yet. The engine adds each one when it has ended.
+Result<campaign::Matrix> matrix_of_suite(const Settings& settings) {
+  const auto target = tested_target(settings);
+  auto known = target ? known_findings(settings, target.value()) : target.error();
+  if (!known) return known.error();
+  return campaign::Matrix{.name = target.value().name,
+                          .targets = {target.value()},
+                          .known = std::move(known).value(),
+                          .hunt = chosen_runs(settings)};
+}
+
+Result<SuiteSubject> subject_of(const campaign::Matrix& matrix, Console& console) {
+  const campaign::RunSpec run = run_without_faults(matrix);
+  const auto checked = possible(matrix, run, console);
+  if (!checked) return checked.error();
+  const runner::RunConfig config = checked.value().value_or(runner::RunConfig());
+  if (auto fine = runner::refuse_missing_faults(with_named_faults(matrix, config)); !fine) return fine.error();
+  return suite_subject(matrix.targets[run.target].options, settings_of(matrix, run).value(), config,
+                       hunted_workloads(matrix, config));
+}
+
+// The user's command, without the options that only choose tests or the output.
+std::string command_of_suite(const Settings& settings, campaign::Options given) {
+  const char* const subject = settings.given("system") ? "system" : "target";
+  std::string command = called_as() + " suite " + campaign::setting_words(subject, settings.text(subject));
+  given.erase(subject);
+  if (settings.given("workload")) given["workload"] = settings.text("workload");
+  for (const auto& [key, value] : given) command += " " + campaign::setting_words(key, value);
+  return command;
+}
+
+// Without paths, which may differ between the machines.
+std::string plan_of_shards(const Settings& settings, const campaign::Options& given) {
+  std::string plan = settings.text("workload") + " " + settings.text("test");
+  for (const auto& [key, value] : given) {
+    if (key != "system" && key != "binary" && key != "upgrade-to") plan += " " + campaign::setting_words(key, value);
+  }
+  return plan;
+}
+
+void note_known_tables(const std::vector<KnownFinding>& tables, campaign::PlayedSuite& planned) {
+  for (const KnownFinding& table : tables) {
+    if (table.until >= planned.utc.substr(0, 10)) {
+      planned.accepted_tests.insert(table.tests.begin(), table.tests.end());
+    } else {
+      planned.warnings.push_back(fmt::format("The [[known]] table for {} expired on {}, and accepts nothing.",
+                                             escape_controls(table.names()), table.until));
+    }
+  }
+}
+
+Result<campaign::PlayedSuite> plan_suite(const Settings& settings, campaign::Matrix& matrix,
+                                         campaign::SuiteCases cases) {
+  const campaign::Subject& target = matrix.targets[matrix.hunt->target];
+  campaign::PlayedSuite planned{.system = target.name,
+                                .commit = tested_commit(matrix),
+                                .utc = utc_text(),
+                                .command = command_of_suite(settings, target.options),
+                                .plan = plan_of_shards(settings, target.options),
+                                .seed = matrix.hunt->seed.value_or(random_seed()),
+                                .are_tests_named = settings.given("test")};
+  if (settings.given("known")) planned.known_option = " " + campaign::setting_words("known", settings.text("known"));
+  if (settings.given("budget") && settings.duration("budget") <= Duration())
+    return Error::bad_input("--budget must be more than 0s", "try --budget 5m");
+  note_known_tables(matrix.known, planned);
+  if (settings.given("baseline")) {
+    if (auto added = add_baseline(matrix, settings.text("baseline")); !added) return added.error();
+    planned.baseline = matrix.baseline;
+  }
+  planned.cases = std::move(cases);
+  if (settings.flag("failed")) {
+    auto chosen = cases_to_play_again(std::move(planned.cases), settings, target.name);
+    if (!chosen) return chosen.error();
+    planned.is_retry = !chosen.value().is_whole;
+    planned.needs_enough = chosen.value().needs_enough;
+    planned.postponed = chosen.value().postponed;
+    planned.cases = std::move(chosen).value().cases;
+  }
+
+  // A parallel job of a CI may be meant to play the whole suite, so its environment makes no shard.
+  const auto shard = settings.given("shard") ? shard_in(settings) : campaign::Shard();
+  if (!shard) return shard.error();
+  planned.shard = shard.value();
+  // Every shard plays the basics, since it has to avoid what they show to be broken.
+  const auto is_basic = [](const campaign::SuiteCase& one) { return suite::is_basic(one.test); };
+  const auto own_tests = tests_of_shard(planned.shard);
+  std::erase_if(planned.cases,
+                [&](const campaign::SuiteCase& one) { return !is_basic(one) && !own_tests.contains(one.test); });
+  return planned;
+}
+
+void announce_tests(reports::SuiteReport report, const std::vector<std::string_view>& names, ProblemAccounts& accounts,
+                    Console& console) {
+  for (const reports::SuiteTest& test : report.tests) {
+    // What blocks a test may be known only in the end.
+    const bool has_mark =
+        test.state() != reports::SuiteState::inapplicable && test.state() != reports::SuiteState::blocked;
+    if (!has_mark || std::ranges::count(names, test.name) == 0) continue;
+    const auto problem = std::ranges::find(report.problems, test.name, &reports::SuiteProblem::id);
+    if (problem != report.problems.end()) accounts.complete(*problem, report);
+    const std::string line = render_suite_test(report, test, {.utf8 = console.style().utf8});
+    if (test.state() == reports::SuiteState::failed && !report.retry) {
+      console.note(line);
+    } else {
+      console.log(line);
+    }
+  }
+}
+
+// The author waits for --failed, and can go on working once a finding is known. `told` has the ids of the problems and
+// the names of the variants that were announced.
+void announce_retry(reports::SuiteReport report, std::set<std::string>& told, ProblemAccounts& accounts,
+                    Console& console) {
+  const TerminalStyle style{.utf8 = console.style().utf8};
+  const reports::SuiteRetry retry = report.retry.value_or(reports::SuiteRetry());
+  for (const std::string& variant : retry.fixed) {
+    if (told.insert(variant).second) console.note(variant + " passes now");
+  }
+  for (reports::SuiteProblem& problem : report.problems) {
+    if (problem.is_known || problem.is_being_examined || !told.insert(problem.id).second) continue;
+    accounts.complete(problem, report);
+    console.note(render_suite_problem(report, problem, style));
+  }
+}
+
+int play_suite(const Settings& settings, campaign::Matrix& matrix, campaign::PlayedSuite played,
+               const campaign::Options& options, Console& console) {
+  const std::string name = utc_compact() + (played.shard.whole() ? "" : fmt::format("-{}", played.shard.index + 1));
+  const auto out = make_suite_directory(settings.given("out") ? fs::path(settings.text("out"))
+                                                              : fs::path("suites") / played.system / name);
+  if (!out) return fail(out.error(), console);
+
+  const Stopwatch watch;
+  campaign::FindingTally tally(matrix, played.utc.substr(0, 10), out.value().string());
+  const auto results = [&] {
+    played.findings = tally.findings();
+    played.program = tally.programs()[played.system];
+    played.seconds = std::chrono::duration<double>(watch.elapsed()).count();
+    return played.report(out.value().string());
+  };
+  ProblemAccounts accounts(console);
+  std::set<std::string> told;
+  const campaign::SuiteEngine::Setup setup{
+      .options = options,
+      .out = out.value(),
+      .seed = played.seed,
+      .parallel = settings.given("parallel") ? settings.number("parallel") : 0,
+      .budget = settings.given("budget") ? settings.duration("budget") : Duration::max(),
+      .shard = played.shard,
+      .on_settled = [&](const std::vector<std::string_view>& tests) {
+        if (!tests.empty()) announce_tests(results(), tests, accounts, console);
+        if (played.is_retry) announce_retry(results(), told, accounts, console);
+      }};
+  campaign::SuiteEngine engine(matrix, played.cases, tally, setup, console);
+  const campaign::PoolEnd end = engine.run();
+  console.phase("report");
+  played.messages = engine.messages();
+  played.is_interrupted = end.interrupted;
+  played.has_run_out_of_time = engine.has_run_out_of_time();
+  if (end.failure) played.harness_error = runner::in_one_sentence(*end.failure);
+  reports::SuiteReport report = results();
+  if (settings.given("shard")) {
+    const auto written = write_file(out.value() / shard_file, campaign::to_json(played));
+    if (!written) report.harness_error = runner::in_one_sentence(written.error());
+  }
+  return report_suite(std::move(report), accounts, settings, console);
+}
+
+}  // namespace
+
+int suite_command(const Settings& settings, Console& console) {
+  const auto variants = campaign::choose_variants(settings.list("test"));
+  if (!variants) return fail(variants.error(), console);
+  if (settings.flag("list") && !settings.given("system") && !settings.given("target")) {
+    list_tests(enumerate_cases(variants.value(), {}), console);
+    return 0;
+  }
+  auto plan = matrix_of_suite(settings);
+  const auto subject = plan ? subject_of(plan.value(), console) : plan.error();
+  if (!subject) return fail(subject.error(), console);
+  campaign::Matrix& matrix = plan.value();
+  auto planned = plan_suite(settings, matrix, enumerate_cases(variants.value(), subject.value().offer));
+  if (!planned) return fail(planned.error(), console);
+  if (settings.flag("list")) {
+    list_tests(planned.value().cases, console);
+    return 0;
+  }
+  if (settings.flag("failed") && !planned.value().is_retry)
+    console.note("the last result leaves nothing to play again, so the whole suite is played");
+  return play_suite(settings, matrix, std::move(planned).value(), subject.value().options, console);
+}
+
+}  // namespace faultline::cli

@@ -1,0 +1,99 @@
+#include "suite_directory.hpp"
+
+#include <fmt/format.h>
+
+#include "adapters/cli/check/judge.hpp"
+#include "adapters/features/campaign/moved_pages.hpp"
+#include "adapters/features/suite/hunt/hunt_directory.hpp"
+#include "adapters/platform/read_file.hpp"
+#include "adapters/platform/spelling.hpp"
+
+namespace faultline::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+Result<campaign::PlayedSuite> read_shards_of_suite(const std::vector<std::string>& directories, const fs::path& out) {
+  std::vector<campaign::PlayedSuite> shards;
+  for (const std::string& directory : directories) {
+    if (std::error_code ignored; fs::equivalent(directory, out, ignored))
+      return Error::bad_input(directory + ": the merged result would replace this shard",
+                              "name another directory with --out");
+    const fs::path file = fs::path(directory) / shard_file;
+    const auto text = read_file(file);
+    if (!text)
+      return Error::bad_input(text.error().message, "give the directories that `faultline suite --shard I/N` wrote");
+    auto shard = campaign::played_suite_from(text.value());
+    if (!shard) return Error::bad_input(file.string() + ": " + shard.error().message, shard.error().remedy);
+    shards.push_back(std::move(shard).value());
+  }
+  return merge_suites(std::move(shards));
+}
+
+}  // namespace
+
+bool is_suite_directory(const std::string& directory) {
+  std::error_code ignored;
+  return fs::exists(fs::path(directory) / "suite.json", ignored);
+}
+
+Result<fs::path> make_suite_directory(const fs::path& directory) {
+  fs::path out = (directory / "").parent_path();
+  std::error_code error;
+  if (fs::exists(out / "results.jsonl", error) || fs::exists(out / "history.jsonl", error))
+    return Error::bad_input(out.string() + ": this directory belongs to a run, hunt or campaign",
+                            "name another one with --out");
+  for (const char* const name : {"index.html", "summary.md"}) {
+    if (fs::exists(out / name, error) && !is_suite_directory(out))
+      return Error::bad_input((out / name).string() + ": this file is not from a suite, and would be replaced",
+                              "name another directory with --out");
+  }
+  // If this suite is killed, `merge` must not take the earlier one for it.
+  if (is_suite_directory(out)) fs::remove(out / shard_file, error);
+  fs::create_directories(out, error);
+  if (!error) return out;
+  return Error::environment(fmt::format("{}: cannot create the directory: {}", out.string(), error.message()),
+                            "choose a writable one with --out");
+}
+
+int report_suite(reports::SuiteReport report, ProblemAccounts& accounts, const Settings& settings, Console& console) {
+  const fs::path out = report.directory;
+  std::error_code ignored;
+  report.folder = fs::weakly_canonical(fs::absolute(out, ignored), ignored).string();
+  for (reports::SuiteProblem& problem : report.problems) accounts.complete(problem, report);
+  if (const auto linked = campaign::link_reports_to_index(out); !linked) console.error(linked.error().to_string());
+  for (const auto& [name, render] :
+       {std::pair("index.html", &reports::render_suite_html), std::pair("junit.xml", &reports::render_suite_junit),
+        std::pair("summary.md", &reports::render_suite_markdown),
+        std::pair("annotations.txt", &reports::render_suite_annotations),
+        std::pair("suite.json", &reports::render_suite_json)}) {
+    const auto written = write_file(out / name, render(report));
+    if (!written) report.harness_error = runner::in_one_sentence(written.error());
+  }
+  console.summary(render_suite_markdown(report));
+  console.result(console.json() ? render_suite_json(report) : render_suite_terminal(report, console.style()));
+  if (settings.flag("open")) open_in_browser(out / "index.html", console);
+  return report.exit_code();
+}
+
+int merge_suite_directories(const Settings& settings, Console& console) {
+  if (settings.given("history"))
+    return fail(Error::bad_input("--history is for campaigns and hunts", "give each shard of a suite --baseline"),
+                console);
+  auto whole = read_shards_of_suite(settings.arguments(), settings.text("out"));
+  const auto out = whole ? make_suite_directory(settings.text("out")) : whole.error();
+  if (!out) return fail(out.error(), console);
+  for (const fs::path shard : settings.arguments()) {
+    if (auto copied = campaign::copy_tree(shard / "runs", out.value() / "runs"); !copied)
+      return fail(copied.error(), console);
+  }
+  if (auto done = campaign::readdress_reports(out.value()); !done) console.error(done.error().to_string());
+  for (CampaignFinding& finding : whole.value().findings) {
+    finding.repro = command_on("replay", (out.value() / finding.page).parent_path()) + finding.system_option +
+                    " --finding " + shell_word(finding.cause);
+  }
+  ProblemAccounts accounts(console);
+  return report_suite(whole.value().report(out.value().string()), accounts, settings, console);
+}
+
+}  // namespace faultline::cli

@@ -1,0 +1,76 @@
+// HuntEngine: keeps the cores busy with the runs that a HuntPlanner chooses, until the budget is used up.
+//
+// Every job is a child process of a JobPool. A live run mostly waits, so the number of jobs follows the idle time of
+// the cores. A new finding is printed at once and bundled into findings/ID/; it is then shrunk, in at most a third
+// of the budget, and bundled again (hunt_findings.cpp). One thread.
+#pragma once
+
+#include "activity.hpp"
+#include "adapters/features/campaign/job_capacity.hpp"
+#include "hunt_directory.hpp"
+#include "planner.hpp"
+
+namespace faultline::campaign {
+
+class HuntEngine {
+ public:
+  // All references outlive it. `done` has the runs of the matrix. `publish` writes the pages.
+  HuntEngine(Matrix& matrix, const std::vector<Record>& done, HuntState& state, const HuntOffer& offer,
+             CampaignFolder& folder, Progress& console, std::function<void()> publish);
+
+  PoolEnd run();
+
+ private:
+  // The share of the machine that one shrinking has.
+  struct Allowance {
+    std::size_t runs_at_once = 1;
+    Duration time{};
+  };
+
+  [[nodiscard]] Duration spent() const { return spent_before_ + watch_.elapsed(); }
+  [[nodiscard]] Duration usual_run() const;
+  [[nodiscard]] std::size_t capacity() const { return capacity_.jobs(); }
+  [[nodiscard]] double most_jobs_per_core() const;
+  void start_next();
+  void finish_run(const PlannedRun& planned, EndedRun ended);
+  // Stores and counts a run, and keeps or deletes its directory.
+  void add_run(const PlannedRun& planned, EndedRun ended);
+  [[nodiscard]] bool is_worth_keeping(const Record& record);
+  void save();
+  void show_progress();
+
+  // Announces the new findings of a run. Returns whether the run is now the one to bundle for any finding.
+  bool adopt_findings(const Record& record, const std::filesystem::path& directory, const Value& landmarks);
+  bool start_bundling();
+  void finish_bundling(const std::string& id, const std::string& source, const EndedJob& ended);
+  // The ids of the findings that wait to be shrunk, the most urgent first.
+  [[nodiscard]] std::vector<std::string> findings_to_shrink() const;
+  bool start_shrinking();
+  void finish_shrinking(const std::string& id, const std::string& source, const EndedJob& ended);
+  // Adds a run of shrinking that had another finding to the hunt's runs, if that finding is new.
+  void add_side_finding(const std::filesystem::path& directory);
+
+  Matrix& matrix_;
+  HuntState& state_;
+  CampaignFolder& folder_;
+  Progress& console_;
+  const std::function<void()> publish_;
+  FindingTally tally_;
+  std::set<std::string> excused_causes_;  // of the runs that were kept
+  HuntPlanner planner_;
+  JobCapacity capacity_;
+  const Duration spent_before_;
+  Stopwatch watch_;
+  std::set<std::string> bundling_;                                // by id
+  std::map<std::string, Allowance> shrinking_;                    // by id
+  std::set<std::pair<std::string, std::string>> failed_bundles_;  // the id and the run
+  double run_seconds_ = 0, run_cpu_seconds_ = 0;                  // of the runs that this process has seen end
+  std::size_t runs_ended_ = 0, broken_in_a_row_ = 0, doubtful_kept_ = 0;
+  std::uint64_t kept_bytes_ = 0;
+  Duration next_page_{};
+  HuntActivity activity_;
+  bool has_news_ = false;
+  JobPool pool_;
+};
+
+}  // namespace faultline::campaign

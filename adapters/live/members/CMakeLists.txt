@@ -1,1 +1,0 @@
-faultline_room(members ASIO WAITS DEPENDS http PRIVATE fmt::fmt)

@@ -1,2 +1,0 @@
-find_package(libssh REQUIRED)
-faultline_room(ssh WAITS DEPENDS base PRIVATE ssh)

@@ -1,1 +1,0 @@
-faultline_room(maelstrom ASIO TARGET SOURCES_FROM . router DEPENDS live PRIVATE fmt::fmt simdjson::simdjson)

@@ -1,0 +1,11 @@
+# The table of options, and the settings that a command line or a file gives them. Of the targets it knows the facts alone.
+faultline_room(options EXPORTED LIGHT SANITIZED DEPENDS checker workloads nemesis platform PRIVATE fmt::fmt tomlplusplus::tomlplusplus)
+target_include_directories(faultline_options PRIVATE ../live)
+include(OptionNames.cmake)
+faultline_option_names(faultline_options)
+
+# The names of the catalogue's systems are choices of --target.
+file(GLOB catalogue CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}/adapters/features/stores/catalogue ../features/stores/catalogue/*/system.toml)
+list(TRANSFORM catalogue REPLACE "/.*" "")
+list(JOIN catalogue "|" catalogue)
+file(CONFIGURE OUTPUT generated/catalogue_names.inc CONTENT "\"@catalogue@\"\n" @ONLY)

@@ -1,1 +1,0 @@
-faultline_room(redis ASIO TARGET LIGHT SANITIZED DEPENDS live http PRIVATE fmt::fmt)

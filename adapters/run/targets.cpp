@@ -1,0 +1,229 @@
+#include "targets.hpp"
+
+#include <faultline/nemesis.hpp>
+#include <faultline/systems/target.hpp>
+
+#include <thread>
+
+#include "adapters/features/maelstrom/target.hpp"
+#include "adapters/features/suite/playing/message_reading.hpp"
+#include "adapters/features/suite/playing/playing.hpp"
+#include "adapters/platform/system.hpp"
+
+namespace faultline::runner {
+namespace {
+
+// The events of this kind that decisions wait for.
+template <class Trigger>
+std::vector<Trigger> triggers_of(const FaultConfig& faults) {
+  std::vector<Trigger> triggers;
+  if (!faults.schedule) return triggers;
+  for (const Decision& decision : faults.schedule->decisions) {
+    const auto* event = std::get_if<EventTrigger>(&decision.when);
+    const auto* trigger = event == nullptr ? nullptr : std::get_if<Trigger>(&event->what);
+    if (trigger != nullptr) triggers.push_back(*trigger);
+  }
+  return triggers;
+}
+
+// Either disks are supervised, or they are file systems whose power goes.
+Result<void> check_power_mechanism(const SystemConfig& system, const FaultConfig& faults) {
+  if (!faults.uses_disk_images) return {};
+  if (system.is_running() || system.remote)
+    return Error::bad_input("nemesis.power.mechanism=image applies only to nodes on this machine", "remove it");
+  if (!faults.has("disk") && !faults.has("crash") && triggers_of<CallTrigger>(faults).empty()) return {};
+  return Error::bad_input(
+      "nemesis.power.mechanism=image cannot be used with the faults disk and crash, or with triggers on calls: those "
+      "need supervised disks",
+      "remove one of them");
+}
+
+// Packets are netem's or a queue's in the namespaces of this machine only.
+Result<void> check_packet_mechanism(const SystemConfig& system, const FaultConfig& faults) {
+  if (faults.packets == live::PacketMechanism::automatic) return {};
+  const std::string asked =
+      std::string("nemesis.packet.mechanism=") + (faults.packets == live::PacketMechanism::netem ? "netem" : "nfqueue");
+  if (system.is_running() || system.remote)
+    return Error::bad_input(asked + " applies only to nodes on this machine", "remove it");
+  if (system.network == live::NetworkKind::proxy)
+    return Error::bad_input(asked + " requires network namespaces, not --network proxy", "remove one of them");
+  if (triggers_of<FrameTrigger>(faults).empty()) return {};
+  return Error::bad_input(asked + " cannot be used with triggers on frames: those need the fault proxy",
+                          "remove one of them");
+}
+
+// Supervising reads stops a daemon at each read of a socket too, so a schedule that fails none does without it.
+bool may_fail_reads(const FaultConfig& faults) {
+  if (!faults.schedule || !faults.prepared.empty()) return faults.has("disk");
+  return std::ranges::any_of(faults.schedule->decisions, [](const Decision& decision) {
+    return decision.fault.parameters.get("call") == Value("read");
+  });
+}
+
+// Calls of a daemon are seen only if it was started for that.
+live::DiskOptions disks_of(const FaultConfig& faults, std::uint64_t seed) {
+  if (faults.uses_disk_images) return {.images = true, .seed = seed};
+  const auto calls = triggers_of<CallTrigger>(faults);
+  return {.supervised = std::ranges::any_of(faults.packages, needs_supervised_disks) ||
+                        std::ranges::any_of(faults.prepared, needs_supervised_disks) || !calls.empty(),
+          .reads = may_fail_reads(faults) || std::ranges::count(calls, "read", &CallTrigger::call) > 0,
+          .seed = seed};
+}
+
+// What the faults of this run ask of the network.
+live::NetworkNeeds network_needs(const FaultConfig& faults, std::size_t concurrency) {
+  live::NetworkNeeds needs{.mechanism = faults.packets};
+  needs.workers = concurrency;
+  needs.client_links = faults.has("directed");
+  for (const std::string& name : faults.set_up_for()) {
+    const auto package = find_package(name);
+    needs.packets = needs.packets || (package && live::is_traffic_fault(package.value()->kind));
+  }
+  if (!faults.schedule) return needs;
+  needs.frames = !triggers_of<FrameTrigger>(faults).empty();
+  for (const Decision& decision : faults.schedule->decisions) {
+    needs.packets = needs.packets || live::is_traffic_fault(decision.fault.kind);
+    needs.client_links = needs.client_links || !decision.fault.parameters.get("clients").is_null();
+  }
+  return needs;
+}
+
+// A saved test of the suite can be replayed with other options.
+Result<void> check_gate(const RunConfig& config) {
+  if (!needs_gate(config)) return {};
+  const std::pair<const char*, bool> obstacles[] = {{"--endpoints", config.system.is_running()},
+                                                    {"--inventory", config.system.remote.has_value()},
+                                                    {"containers", config.system.containers.has_value()},
+                                                    {"--deterministic", config.is_deterministic}};
+  for (const auto& [obstacle, is_given] : obstacles) {
+    if (!is_given) continue;
+    return Error::bad_input(std::string(config.check.reads_messages ? "--messages" : "a test of the Raft suite") +
+                                " cannot be used with " + obstacle +
+                                ": the messages between the nodes cannot be held there",
+                            "let faultline start the nodes as processes of this machine");
+  }
+  return {};
+}
+
+// Nodes that are no daemons of this process.
+struct OtherMachines {
+  std::shared_ptr<live::Machines> machines;
+  std::vector<NodeName> names;  // of all nodes that they have
+};
+
+OtherMachines machines_of(const RunConfig& config, const std::filesystem::path& directory) {
+  OtherMachines others;
+  if (auto containers = config.system.containers) {
+    for (const auto& node : containers->nodes) others.names.push_back(node.name);
+    containers->run_directory = directory;
+    containers->images = config.faults.uses_disk_images;
+    others.machines = live::containers::make_machines(std::move(*containers));
+  } else if (const auto& remote = config.system.remote) {
+    for (const auto& node : remote->inventory.nodes) others.names.push_back(node.name);
+    others.machines = live::remote::make_machines(*remote);
+  }
+  return others;
+}
+
+Result<std::unique_ptr<live::Target>> reach_running(const RunConfig& config, const std::filesystem::path& directory) {
+  live::EndpointsOptions options = config.system.access;
+  options.reads = config.system.reads;
+  options.objects = config.workload.objects;
+  options.operation_timeout = config.operation_timeout;
+  if (const auto& description = config.system.description) {
+    return systems::reach_target(
+        *description, {options, directory, config.concurrency, [] { return interrupts() > 0; }}, config.workload);
+  }
+  auto reached = config.system.row->reach(std::move(options));
+  if (!reached) return reached.error();
+  return std::unique_ptr<live::Target>(std::move(reached).value());
+}
+
+}  // namespace
+
+bool needs_supervised_disks(std::string_view group) {
+  return group == "disk" || group == "corruption" || group == "power" || group == "crash" || group == "slow-sync";
+}
+
+bool wants_user_namespace(live::NetworkKind network, const systems::Description* description) {
+  if (network != live::NetworkKind::automatic) return network == live::NetworkKind::namespaces;
+  return description == nullptr || systems::may_leave_loopback(*description);
+}
+
+Result<void> check_mechanisms(const RunConfig& config) {
+  if (auto gate = check_gate(config); !gate) return gate;
+  const auto power = check_power_mechanism(config.system, config.faults);
+  return power ? check_packet_mechanism(config.system, config.faults) : power;
+}
+
+Result<std::unique_ptr<live::Target>> make_target(const RunConfig& config, const std::filesystem::path& directory) {
+  if (auto checked = check_mechanisms(config); !checked) return checked.error();
+  const SystemConfig& system = config.system;
+  if (system.is_running()) return reach_running(config, directory);
+  const auto [machines, names] = machines_of(config, directory);
+  // If this fails, the network falls back to the fault proxy, and says why.
+  if (!machines && !system.maelstrom &&
+      wants_user_namespace(system.network, system.description ? &*system.description : nullptr))
+    (void)live::enter_user_namespace().ok();
+  const bool changes_members =
+      system.description ? system.description->membership.has_value() : system.row->facts.changes_members;
+  const bool can_grow = changes_members && (!machines || names.size() > system.nodes);
+  live::TargetOptions options{.nodes = system.nodes,
+                              .spares = config.faults.has("membership") && can_grow ? 1U : 0U,
+                              .run_directory = directory,
+                              .network = system.network,
+                              .needs = network_needs(config.faults, config.concurrency),
+                              .concurrency = config.concurrency,
+                              .disks = disks_of(config.faults, config.seed),
+                              .machines = machines,
+                              .names = names,
+                              .binary = system.binary,
+                              .upgrades = system.upgrades,
+                              .reads = system.reads,
+                              .max_clock_drift = system.max_clock_drift,
+                              .objects = config.workload.objects,
+                              .fsync = system.fsync,
+                              .operation_timeout = config.operation_timeout,
+                              .access = system.access,
+                              .mvcc = config.mvcc,
+                              .server_flags = system.server_flags};
+  auto reader = open_reader(config, directory);
+  if (!reader) return reader.error();
+  options.needs.gate = needs_gate(config);
+  options.needs.reader = std::move(reader).value();
+  if (config.faults.has("learner") && !system.description && !machines) ++options.spares;
+  if (system.gomaxprocs) options.environment["GOMAXPROCS"] = std::to_string(*system.gomaxprocs);
+  options.catch_up_entries = system.log_entries;
+  // The tests of the suite wait for many elections and snapshots.
+  if (plays_tests(config.faults) && is_tuned_for_suite(system)) {
+    options.election_timeout = std::chrono::milliseconds(300);
+    options.heartbeat_interval = std::chrono::milliseconds(50);
+    options.catch_up_entries = system.log_entries.value_or(20);
+  }
+  options.snapshot_entries = options.catch_up_entries.value_or(options.snapshot_entries);
+  if (config.mvcc && !machines) {
+    options.election_timeout = config.mvcc->election_timeout;
+    options.heartbeat_interval = config.mvcc->election_timeout / 10;
+    options.snapshot_entries = config.mvcc->snapshot_count;
+  }
+  if (system.maelstrom)
+    return maelstrom::make_target(std::move(options), *system.maelstrom, config.workload, config.seed);
+  return system.description ? systems::make_target(*system.description, std::move(options), config.workload)
+                            : system.row->start(std::move(options));
+}
+
+Result<void> set_up_unless_interrupted(live::Target& target, const SystemConfig& system) {
+  const Error interrupted = Error::environment("it was interrupted while its nodes were starting");
+  if (interrupts() > 0) return interrupted;
+  std::jthread watcher([&](const std::stop_token& is_over) {
+    while (!is_over.stop_requested() && interrupts() == 0) std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    if (interrupts() > 0 && !system.is_running()) (void)target.tear_down().ok();
+  });
+  auto ready = target.set_up();
+  watcher.request_stop();
+  watcher.join();
+  if (interrupts() > 0) return interrupted;
+  return ready;
+}
+
+}  // namespace faultline::runner

@@ -1,1 +1,0 @@
-faultline_room(protocols LIGHT DEPENDS simulator)

@@ -1,1 +1,0 @@
-faultline_room(wire SANITIZED DEPENDS wire_formats checker live platform PRIVATE fmt::fmt)

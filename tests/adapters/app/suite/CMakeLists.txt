@@ -1,2 +1,0 @@
-faultline_tests(suite DEPENDS campaign)
-faultline_user_tests(suite command consistency)

@@ -1,0 +1,1 @@
+faultline_tests(deployment DEPENDS deployment)
