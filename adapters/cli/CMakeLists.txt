@@ -15,10 +15,8 @@ faultline_room(cli_run ASIO WAITS SOURCES_FROM run targets DEPENDS cli_check run
 set_source_files_properties(main/heap.cpp PROPERTIES COMPILE_DEFINITIONS $<$<BOOL:${FAULTLINE_SANITIZE}>:FL_LINKS_SANITIZERS>)
 faultline_program(faultline "main/faultline.cpp;main/heap.cpp" UNINSTALLED DEPENDS cli_run features PRIVATE ${FAULTLINE_HEAP}
                   FIRST ${FAULTLINE_FAST_ROOMS})
-faultline_program(faultline-run "main/run.cpp;main/heap.cpp" UNINSTALLED FIRST history checker workloads etcd_codec DEPENDS cli_run
+faultline_program(faultline-core "main/core.cpp;main/heap.cpp" UNINSTALLED FIRST history checker workloads etcd_codec DEPENDS cli_run
                   PRIVATE ${FAULTLINE_HEAP})
-faultline_program(faultline-local "main/run.cpp;main/heap.cpp" UNINSTALLED FIRST history checker workloads etcd_codec
-                  DEPENDS cli_run PRIVATE ${FAULTLINE_HEAP})
 faultline_program(faultline-check "main/check.cpp;main/heap.cpp" UNINSTALLED FIRST history checker base DEPENDS cli_check PRIVATE ${FAULTLINE_HEAP})
 
 function(faultline_install_as target name)

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -22,7 +23,20 @@ inline constexpr int invalid_exit = 1, unknown_exit = 2, harness_exit = 3, usage
 
 // By verb.
 using Commands = std::map<std::string_view, std::function<int(const Settings&, Console&)>>;
-// All of main(): the exit code.
+
+struct FeatureHooks;  // run/feature_hooks.hpp
+
+// All that the core knows of a feature. Each folder below adapters/features exports one, and main() lists them.
+struct Feature {
+  std::string_view name;
+  // One that the core or an earlier feature has already replaces that, and may call it.
+  Commands commands = {};
+  std::shared_ptr<const FeatureHooks> hooks = {};  // into the configuration of a run
+  // Called before the command line is read. It returns an exit code if the process was started for the feature alone.
+  std::function<std::optional<int>(int argc, char** argv)> start = {};
+};
+
+// Returns the exit code.
 int run_program(int argc, char** argv, const Commands& commands);
 
 int run_command(Settings settings, Console& console);
@@ -30,28 +44,8 @@ int run_command(Settings settings, Console& console);
 using Afterword = std::function<std::optional<std::string>(const ReportInput&)>;
 // The same with these faults instead of drawn ones.
 int run_schedule(Settings settings, const Schedule& schedule, Console& console, const Afterword& afterword = {});
-int sim_command(const Settings& settings, Console& console);
-int replay_command(const Settings& settings, Console& console);
 int check_command(const Settings& settings, Console& console);
-// `of_live_faults` does --faults of a live run.
-int shrink_command(const Settings& settings, Console& console, const std::function<int()>& of_live_faults);
-int shrink_simulation(const std::filesystem::path& scenario, const Settings& settings, Console& console);
-// The schedule of a live run, by running it again with fewer faults.
-int shrink_live(const Settings& settings, Console& console);
 int verify_command(const Settings& settings, Console& console);
-int report_command(const Settings& settings, Console& console);
-int serve_command(const Settings& settings, Console& console);
-int campaign_command(const Settings& settings, Console& console);
-int hunt_command(const Settings& settings, Console& console);
-int suite_command(const Settings& settings, Console& console);
-int bundle_command(const Settings& settings, Console& console);
-int merge_command(const Settings& settings, Console& console);
-int doctor_command(const Settings& settings, Console& console);
-int uninstall_command(const Settings& settings, Console& console);
-int doctor_system(const Settings& settings, Console& console);
-int targets_command(const Settings& settings, Console& console);
-int init_command(const Settings& settings, Console& console);
-int reference_command(const Settings& settings, Console& console);
 
 // Prints an error as text on stderr, or under --json as {"schema":1,"error":…} on stdout; returns its exit code.
 int fail(const Error& error, Console& console);

@@ -13,6 +13,7 @@
 #include "adapters/options/command_line.hpp"
 #include "adapters/options/suggestions.hpp"
 #include "adapters/options/units.hpp"
+#include "adapters/platform/launcher.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "commands.hpp"
 #include "quick_build.hpp"
@@ -112,6 +113,7 @@ int dispatch(const std::vector<std::string>& words, const Commands& commands) {
 int run_program(int argc, char** argv, const Commands& commands) {
   try {
     remember_call(argc > 0 ? argv[0] : nullptr);
+    remember_launcher(argc, argv);
     return dispatch({argv + 1, argv + argc}, commands);
   } catch (const boost::system::system_error& error) {  // whose what() names a source file of the library
     std::fprintf(stderr, "faultline: error: %s\n", error.code().message().c_str());

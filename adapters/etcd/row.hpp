@@ -1,4 +1,4 @@
-// etcd as a system under test: a cluster that is started here, or one that is running already.
+// etcd as a system under test.
 #pragma once
 
 #include <faultline/live/target_row.hpp>
@@ -8,8 +8,6 @@ namespace faultline::etcd {
 // Each node has an empty data directory. Variables of the harness's environment that etcd or Go's HTTP client would read (ETCD_*,
 // proxies) do not reach the daemons; fsync stays on.
 std::unique_ptr<live::Target> make_etcd_target(live::TargetOptions options);
-// Nodes are named as its members once it is set up. Bad input: a URL that is none or is there twice, certificates that cannot be used.
-Result<std::unique_ptr<live::RunningTarget>> make_endpoints_target(live::EndpointsOptions options);
 // See revision_violations().
 std::vector<SystemEvent> check_revisions(const History& history, std::string_view reads);
 // See TargetRow. A bug matches only if one of the versions lacks its fix.
@@ -34,7 +32,6 @@ inline constexpr live::TargetRow row{.facts = {.name = "etcd",
                                                .variables = "ETCDCTL_",
                                                .password_variable = "ETCDCTL_PASSWORD"},
                                      .start = make_etcd_target,
-                                     .reach = make_endpoints_target,
                                      .check_replies = check_revisions,
                                      .counters = log_counters,
                                      .with_known_bug = with_known_bug,

@@ -35,6 +35,9 @@ struct LiveRun {
   bool is_examined = false;               // The nodes were examined at the end.
   bool is_given_up = false;               // see OnUnseenWrites
   std::optional<Error> lost = {};         // see Target::lost()
+  // The runner takes these from the target before it tears that down.
+  live::FileCalls file_calls = {};
+  bool sees_leaders = false;
   // A part may set these until it is destroyed: events of the nodes that the target does not see, and whether a progress
   // line could overwrite a prompt.
   std::function<std::vector<SystemEvent>(Instant)> take_other_events = {};

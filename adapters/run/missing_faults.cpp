@@ -22,14 +22,14 @@ Result<void> machines_can_inject(const live::Machines& machines, const RunConfig
   if (kind == "partition" || live::is_traffic_fault(kind)) return machines.can(partitions, kind);
   if (group == "clock") return machines.can(clocks, kind);
   if (config.faults.uses_disk_images) return group == "power" ? machines.can(disk_images, kind) : Result<void>();
-  // No machine can supervise the disk of a container.
-  const bool is_supervised = needs_supervised_disks(group) && !config.system.containers;
+  // Where no machine could do that, the target gives the reason.
+  const bool is_supervised = needs_supervised_disks(group) && config.system.placement.can_supervise_disks;
   return is_supervised ? machines.can(supervised_disks, kind) : Result<void>();
 }
 
 // Otherwise the fault proxy stands in for whatever the kernel lacks.
 bool insists_on_namespaces(const RunConfig& config) {
-  if (config.system.containers || config.system.maelstrom) return false;
+  if (config.system.placement.has_own_network) return false;
   return config.system.network == live::NetworkKind::namespaces ||
          config.faults.packets != live::PacketMechanism::automatic;
 }
@@ -45,7 +45,7 @@ Error refusal_of(const std::string& what, const Error& reason) {
 }  // namespace
 
 Result<void> machine_can_inject(const RunConfig& config, const std::string& group) {
-  if (config.system.remote || config.system.is_running()) return {};
+  if (!config.system.placement.is_this_machine) return {};
   if (!insists_on_namespaces(config) || !live::is_traffic_fault(kind_of_group(group)))
     return machines_can_inject(*live::this_machine({}), config, group);
   static const Result<void> queues = live::packet_faults_work();
@@ -57,7 +57,7 @@ TestGoal missing_fault(const std::string& group, const Error& reason) {
 }
 
 Result<void> refuse_missing_faults(const RunConfig& config) {
-  if (config.is_deterministic || config.system.remote || config.system.is_running()) return {};
+  if (config.is_deterministic || !config.system.placement.is_this_machine) return {};
   if (insists_on_namespaces(config)) {
     static const Result<void> namespaces = live::namespaces_work();
     if (!namespaces) return refusal_of("these options require network namespaces", namespaces.error());
@@ -77,31 +77,6 @@ Result<void> settle_faults_with_hosts(RunConfig& config, const live::Machines& h
     config.faults.missing.push_back(missing_fault(group, can.error()));
   }
   return {};
-}
-
-Result<void> refuse_faults_missing_on_hosts(std::vector<RunConfig> configs) {
-  std::map<std::pair<std::filesystem::path, std::string>, std::vector<RunConfig*>> by_inventory;
-  for (RunConfig& config : configs) {
-    if (const auto& remote = config.system.remote; remote && !config.faults.packages.empty())
-      by_inventory[{remote->inventory.file, remote->target}].push_back(&config);
-  }
-  Result<void> possible;
-  for (const auto& inventory : by_inventory) {
-    const std::vector<RunConfig*>& runs = inventory.second;
-    const SystemConfig& largest = std::ranges::max(runs, {}, [](auto* run) { return run->system.nodes; })->system;
-    live::remote::RemoteOptions options = largest.remote.value_or(live::remote::RemoteOptions());
-    options.on_reached = [&](const live::Machines& hosts) -> Result<void> {
-      for (RunConfig* run : runs) possible = possible ? settle_faults_with_hosts(*run, hosts) : possible;
-      return Error::environment("the hosts were only asked");  // This ends open() before it looks at any service.
-    };
-    std::vector<NodeName> names;
-    std::ranges::transform(options.inventory.nodes, std::back_inserter(names), &live::remote::InventoryNode::name);
-    names.resize(std::min(names.size(), largest.nodes));
-    const std::string run_id = live::fresh_run_id();
-    if (const auto journal = live::Leftovers::open(run_id))
-      (void)live::remote::make_machines(options)->open(names, run_id, *journal.value()).ok();
-  }
-  return possible;
 }
 
 }  // namespace faultline::runner

@@ -20,7 +20,5 @@ Result<void> refuse_missing_faults(const RunConfig& config);
 // The same for remote hosts, once their agents have answered. A preset has chosen its partitions without knowing the
 // hosts, so those are added to FaultConfig::missing instead.
 Result<void> settle_faults_with_hosts(RunConfig& config, const live::Machines& hosts);
-// Asks the remote hosts of these runs, once for each inventory. Hosts that cannot be asked pass, as they may come back.
-Result<void> refuse_faults_missing_on_hosts(std::vector<RunConfig> configs);
 
 }  // namespace faultline::runner

@@ -7,8 +7,6 @@
 
 #include <algorithm>
 
-#include "adapters/features/deployment/run/faults/fault_rounds.hpp"
-#include "adapters/features/suite/playing/message_reading.hpp"
 #include "history/base/phrases.hpp"
 #include "missing_faults.hpp"
 #include "sampling.hpp"
@@ -61,7 +59,7 @@ Result<void> refuse_package(const RunConfig& config, live::Target& target, const
   if (name == actions_package && !system.description)
     return Error::bad_input(what + ": only a description has [actions]",
                             "etcd and raft support compact, defragment and transfer");
-  if (system.nodes == 1 && name == "partition" && plays_tests(config.faults))
+  if (system.nodes == 1 && name == "partition" && config.faults.plays_tests())
     return {};  // A walk leaves those steps out.
   if (system.nodes == 1 && is_between_nodes({.kind = std::string(package.value()->kind)})) return one_node(what);
   const Answer answer = ask(target, *package.value(), config.faults);
@@ -140,12 +138,13 @@ Result<void> refuse_impossible(const RunConfig& config) {
   std::error_code ignored;
   const auto target = make_target(config, std::filesystem::temp_directory_path(ignored));
   if (!target) return target.error();
-  if (config.system.is_running()) return check_faults_in_place(config);
+  const Placement& placement = config.system.placement;
+  if (!placement.is_supervised) return {};
   const auto& schedule = config.faults.schedule;
   if (schedule) {
     if (auto seen = refuse_unseen(*target.value(), live::EventBoard(*schedule)); !seen) return seen;
   }
-  if (config.system.remote) return {};  // other machines say it themselves
+  if (!placement.is_this_machine) return {};  // other machines say it themselves
   if (auto possible = refuse_missing_faults(config); !possible) return possible;
   if (auto known = refuse_actions(*target.value(), schedule.value_or(Schedule()).episodes); !known) return known;
   if (schedule && config.faults.prepared.empty() && schedule->episodes.empty())
@@ -165,7 +164,7 @@ bool takes_every_fault_of(RunConfig config, const std::string& group) {
 }
 
 Result<void> refuse_unavailable(live::Target& target, const RunConfig& config, Progress& console) {
-  if (config.system.is_running()) return {};
+  if (!config.system.placement.is_supervised) return {};
   auto possible = check_availability(target, config.faults, console);
   if (possible || !config.faults.is_sampled) return possible;
   console.note(possible.error().message);

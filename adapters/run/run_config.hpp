@@ -4,13 +4,11 @@
 
 #include <faultline/goals.hpp>
 #include <faultline/live/cluster_target.hpp>
-#include <faultline/live/containers.hpp>
-#include <faultline/live/remote.hpp>
-#include <faultline/recipe.hpp>
 #include <faultline/schedule.hpp>
 #include <faultline/systems/description.hpp>
 
 #include <algorithm>
+#include <faultline/live/leftovers.hpp>
 #include <filesystem>
 #include <map>
 #include <memory>
@@ -18,25 +16,39 @@
 #include <string>
 #include <vector>
 
-#include "adapters/features/deployment/run/actions_file.hpp"
-#include "adapters/features/guest/guest.hpp"
-#include "adapters/features/maelstrom/options.hpp"
-
 namespace faultline {
 class ProposedWorkload;  // workloads/proposed.hpp
 }
 
 namespace faultline::runner {
 
-// The system under test, and where its nodes are: on this machine, unless `access`, `containers` or `remote` says otherwise.
+struct RunConfig;
+struct RunExtension;  // extension.hpp
+
+// Where the nodes are, and what can be done with them there. The defaults describe daemons on this machine.
+struct Placement {
+  std::string name = {};  // in a refusal, as "--inventory" or "containers"
+  Nodes nodes = {};       // all that it has, if it names them
+  std::function<std::shared_ptr<live::Machines>(const live::TargetOptions&)> make_machines = {};
+  bool is_this_machine = true;   // whose kernel then decides which faults can be injected
+  bool is_supervised = true;     // Faultline starts the nodes, and sees their exits, logs and status.
+  bool has_own_network = false;  // instead of network namespaces or the fault proxy
+  bool can_supervise_disks = true;
+  bool exists_once = false;  // so runs must take turns
+
+  [[nodiscard]] bool is_default() const { return name.empty(); }
+};
+
+// The system under test.
 struct SystemConfig {
   std::string name;                      // in results
   const live::TargetRow* row = nullptr;  // of a running cluster, the target whose protocol it speaks
   bool is_described = false;             // also in the record of a run, whose description may be gone
   std::optional<systems::Description> description;
-  live::EndpointsOptions access;  // with URLs: the cluster is running already
-  std::optional<live::containers::ContainerOptions> containers;
-  std::optional<live::remote::RemoteOptions> remote;
+  live::EndpointsOptions access;
+  Placement placement = {};
+  // Takes the place of TargetRow::start.
+  std::function<Result<std::unique_ptr<live::Target>>(const RunConfig&, live::TargetOptions)> make_target = {};
   std::size_t nodes = 3;
   live::NetworkKind network = live::NetworkKind::automatic;
   std::string binary;                 // empty: the usual one
@@ -48,11 +60,21 @@ struct SystemConfig {
   std::string reads, fsync = "always";
   double max_clock_drift = 0.01;
   Duration recovery_limit = std::chrono::seconds(30);
-  std::optional<Duration> failover_limit = {};       // without one, a missing failover is no finding
-  std::optional<maelstrom::Options> maelstrom = {};  // only for that target
+  std::optional<Duration> failover_limit = {};  // without one, a missing failover is no finding
+  std::optional<Duration> outage_limit = {};
+  std::int64_t first_node = 1;  // the number in its name
+  // A description says these by itself.
+  bool is_leaderless = false;
+  wire::Names message_names = {};
 
-  [[nodiscard]] bool is_running() const { return !access.urls.empty(); }
+  // Faultline knows the server's program and its flags.
+  [[nodiscard]] bool is_built_in() const { return !row->facts.program.empty(); }
+  [[nodiscard]] std::size_t endpoint_count() const { return access.urls.empty() ? nodes : access.urls.size(); }
+  [[nodiscard]] bool expects_failover() const { return nodes >= 3 && (failover_limit || !row->facts.may_lack_leader); }
 };
+
+// Who injects the faults: the generator of the nemesis, a RunPart, or somebody whom the run cannot ask.
+enum class InjectedBy : std::uint8_t { nemesis, part, outsider };
 
 // The faults without which a run is unknown: none, each group that was requested, or also each fault of its schedule.
 enum class RequiredFaults : std::uint8_t { none, groups, each };
@@ -68,37 +90,24 @@ struct FaultConfig {
   std::vector<std::string> actions = {};  // of the description, that the package `actions` may perform; empty: all
   std::filesystem::path marks;            // the file in which the user notes faults of their own; empty: none
   bool is_sampled = false;  // the schedule is a preset's: a fault that cannot be injected is only recorded
-  // Of a preset, for landmarks.json: the words that its composed episodes could have had.
-  RecipeSpace recipe_space = {};
+  InjectedBy injected_by = InjectedBy::nemesis;
   RequiredFaults required = RequiredFaults::none;
   // Not empty: why the disk supervisor does not see all writes of this system, as an earlier start of it has shown.
   std::string unseen_writes = {};
+  std::string expected_unseen_writes = {};  // the same, as an earlier run has shown
   std::optional<Duration> clock_skew = {};  // the size of random clock faults, which are then jumps
   bool skews_cut_off_leader = false;        // see ClockSkewOptions
   std::vector<TestGoal> missing = {};       // the groups that the machine cannot inject, and the run does without
 
   [[nodiscard]] const std::vector<std::string>& set_up_for() const { return prepared.empty() ? packages : prepared; }
   [[nodiscard]] bool has_episodes() const { return schedule && !schedule->episodes.empty(); }
+  // Whether the schedule has a walk or a test of the Raft suite.
+  [[nodiscard]] bool plays_tests() const {
+    return schedule && std::ranges::any_of(schedule->episodes, &ComposedEpisode::is_scripted);
+  }
   [[nodiscard]] bool has(std::string_view package) const {
     return std::ranges::count(packages, package) > 0 || std::ranges::count(prepared, package) > 0;
   }
-};
-
-// What is done to a cluster that is already running.
-struct DeploymentConfig {
-  std::string command = {};  // for the shell; RunConfig::time_limit bounds it
-  ActionsFile actions = {};
-  std::optional<Duration> max_outage = {};
-  bool allows_no_effect = false;  // of these, and of marks
-  std::optional<Duration> quiet_for = {};
-  std::optional<std::size_t> expected_voters = {};  // at the end; without it, no fewer than at the start
-  bool allows_quorum_loss = false;
-  bool is_repair = false;  // the command may start while members are down or differ
-  // Set if the faults of FaultConfig are injected in place, on the members' hosts. Its inventory may be empty.
-  std::optional<live::remote::RemoteOptions> hosts = {};
-
-  [[nodiscard]] bool runs_commands() const { return !command.empty() || !actions.actions.empty(); }
-  [[nodiscard]] bool acts() const { return runs_commands() || hosts; }
 };
 
 struct CheckConfig {
@@ -132,13 +141,25 @@ struct RunConfig {
   Duration silence{};        // the mean time between bursts of operations; zero: a steady rate
   bool has_cold_keys = false, deletes_cold_keys = false;
   std::size_t value_size = 0;  // zero: values are not padded
-  bool writes_landmarks = false;
 
   bool is_deterministic = false;
   std::filesystem::path out = "runs";  // where run directories go
   std::string toml;                    // this configuration as the run.toml that repeats the run
-  deterministic::GuestRun guest = {};  // if it is deterministic
-  DeploymentConfig deployment = {};
+  bool is_private = false;             // Only its owner may read the run directory.
+
+  // Takes the place of the built-in workloads.
+  std::function<Result<Workload>(const WorkloadInfo&, const WorkloadOptions&)> make_workload = {};
+  live::HealNode heal_node = {};                               // for what dead runs have left on other machines
+  std::vector<std::shared_ptr<RunExtension>> extensions = {};  // Copies of the configuration share them.
+
+  // Null if it has none of that type.
+  template <class Extension>
+  [[nodiscard]] Extension* find() const {
+    for (const auto& extension : extensions) {
+      if (auto* const found = dynamic_cast<Extension*>(extension.get())) return found;
+    }
+    return nullptr;
+  }
 };
 
 // The name of a given schedule's copy in the run directory, as `toml` has it.

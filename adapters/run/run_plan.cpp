@@ -96,8 +96,7 @@ void pace_by_recovery(Schedule& schedule) {
 
 Result<Workload> chosen_workload(const RunConfig& config, const WorkloadOptions& options) {
   if (config.proposed) return config.proposed->workload(options);
-  if (config.system.maelstrom && is_of_maelstrom(config.workload))
-    return make_maelstrom_workload(config.workload, options, config.system.maelstrom->limits);
+  if (config.make_workload) return config.make_workload(config.workload, options);
   return make_workload(config.workload.name, options);
 }
 
@@ -172,8 +171,7 @@ Result<RunPlan> plan_run(const RunConfig& config) {
     return Error::bad_input(fmt::format("the fault 'load' cannot be used with the workload {}", config.workload.name),
                             "remove the fault, or choose a built-in workload without leases and watches");
   if (auto checked = check_mechanisms(config); !checked) return checked.error();
-  auto workload =
-      plan_workload(config, config.system.is_running() ? config.system.access.urls.size() : config.system.nodes);
+  auto workload = plan_workload(config, config.system.endpoint_count());
   if (!workload) return workload.error();
   if (auto checked = check_level(config); !checked) return checked.error();
   if (auto possible = config.is_deterministic ? Result<void>() : refuse_impossible(config); !possible)

@@ -19,8 +19,10 @@ Result<RunPlan> plan_run(const RunConfig& config);
 // Its workload alone, for so many nodes.
 Result<Workload> plan_workload(const RunConfig& config, std::size_t nodes);
 
-// Whether a generator asks for the faults. Those of a cluster in service come from its Operator.
-inline bool has_nemesis(const RunConfig& config) { return !config.faults.packages.empty() && !config.deployment.hosts; }
+// Whether a generator asks for the faults.
+inline bool has_nemesis(const RunConfig& config) {
+  return !config.faults.packages.empty() && config.faults.injected_by != InjectedBy::part;
+}
 // The clients and the nemesis together.
 Generator main_generator(const RunConfig& config, const RunPlan& plan);
 

@@ -6,10 +6,9 @@
 
 #include <fmt/format.h>
 
-#include "adapters/features/guest/kernel.hpp"
-#include "adapters/features/suite/presets/landmarks.hpp"
 #include "adapters/live/leftovers/mounts.hpp"
 #include "adapters/live/secrets/masking.hpp"
+#include "extension.hpp"
 #include "history/base/phrases.hpp"
 #include "live_run.hpp"
 #include "missing_faults.hpp"
@@ -22,25 +21,8 @@
 namespace faultline::runner {
 namespace {
 
-// What reaches out of the guest, or what its kernel lacks.
-Result<void> refuse_outside_guest(const RunConfig& config) {
-  const auto refuse = [](const std::string& what) {
-    return Error::bad_input("--deterministic cannot be used with " + what, "remove one of them");
-  };
-  const std::pair<const char*, bool> outside[] = {{"endpoints", config.system.is_running()},
-                                                  {"inventory", config.system.remote.has_value()},
-                                                  {"mark", !config.faults.marks.empty()}};
-  for (const auto& [option, is_given] : outside) {
-    if (is_given) return refuse(fmt::format("--{}: virtual time does not extend outside the guest", option));
-  }
-  if (config.system.containers) return refuse("containers: the guest has no runtime for them");
-  if (config.faults.uses_disk_images) return refuse("disk images: the guest has no block devices");
-  if (config.faults.packets == live::PacketMechanism::netem) return refuse("netem, which the guest lacks");
-  return {};
-}
-
-void heal_dead_runs(Progress& console) {
-  const auto healed = live::heal_leftovers(live::remote::heal_node);
+void heal_dead_runs(const RunConfig& config, Progress& console) {
+  const auto healed = live::heal_leftovers(config.heal_node);
   if (!healed) return console.note(healed.error().to_string());
   for (const std::string& line : healed.value().done) console.note("left behind by a dead run: " + line);
   for (const std::string& line : healed.value().remaining) console.error("left behind by a dead run: " + line);
@@ -55,7 +37,7 @@ Result<RunDirectory> create_run_directory(const RunConfig& config, Progress& con
   auto created = RunDirectory::create(config.out, name, utc_compact());
   if (!created) return created;
   const RunDirectory& directory = created.value();
-  if (std::error_code ignored; config.system.remote || config.deployment.hosts)
+  if (std::error_code ignored; config.is_private)
     std::filesystem::permissions(directory.path(), std::filesystem::perms::owner_all, ignored);
   console.note(fmt::format("seed {}  {}", config.seed, directory.path().string()));
   if (const auto& schedule = config.faults.schedule) {
@@ -82,13 +64,10 @@ Result<FinishedRun> execute_here(RunConfig config, const RunPlan& plan, const Ru
                                  Progress& console, const OnUnseenWrites& on_unseen_writes) {
   ReportInput input{.source = directory.file("history.jsonl").string(), .utc = utc_text()};
   Result<void> suits_hosts;
-  if (auto& remote = config.system.remote) {
-    remote->on_reached = [&](const live::Machines& hosts) {
-      suits_hosts = settle_faults_with_hosts(config, hosts);
-      return suits_hosts;
-    };
-  }
-  const auto made = make_target(config, directory.path());
+  const auto made = make_target(config, directory.path(), [&](const live::Machines& hosts) {
+    suits_hosts = settle_faults_with_hosts(config, hosts);
+    return suits_hosts;
+  });
   if (!made) return made.error();
   live::Target& target = *made.value();
   set_leftovers_notice(
@@ -102,15 +81,12 @@ Result<FinishedRun> execute_here(RunConfig config, const RunPlan& plan, const Ru
   const auto versions = target.describe();
   RunRemarks remarks = target.remarks();
   remarks.effect = run.probes.effect;
-  if (const auto* running = dynamic_cast<const live::RunningTarget*>(&target); running && config.deployment.acts()) {
-    if (const std::string lack = running->state().lacks.members; !lack.empty())
-      remarks.quorum = "unknown, so the cluster may have had no voter to spare; " + lack;
-  }
+  for (const auto& extension : config.extensions) extension->add_remarks(run, remarks);
   // A run that requires its faults names the cause by their own goals.
   if (const auto denial = target.denial_of_clocks(); denial && config.faults.required == RequiredFaults::none)
     config.faults.missing.push_back(missing_fault("clock", *denial));
-  const live::FileCalls file_calls = target.take_file_calls();
-  const bool sees_leaders = target.events() != nullptr && target.events()->can_watch({RoleTrigger{"leader", {}}});
+  run.file_calls = target.take_file_calls();
+  run.sees_leaders = target.events() != nullptr && target.events()->can_watch({RoleTrigger{"leader", {}}});
   console.phase("tear down");
   progress.phase("tear down");
   if (auto down = target.tear_down(); !down && !target.damage()) console.error(down.error().to_string());
@@ -126,11 +102,8 @@ Result<FinishedRun> execute_here(RunConfig config, const RunPlan& plan, const Ru
   input.online = std::move(run.online);
   std::ranges::move(dropped_disk_faults(config.faults), std::back_inserter(input.goals));
   for (const TestGoal& missing : config.faults.missing) add_goal(input.goals, missing);
-  if (config.writes_landmarks) {
-    const Value landmarks =
-        landmarks_of(config, *history, *input.run, {.file_calls = file_calls, .sees_leaders = sees_leaders});
-    keep_or_tell(write_file(directory.file("landmarks.json"), to_json(landmarks) + "\n"), input, console);
-  }
+  for (const auto& extension : config.extensions)
+    keep_or_tell(extension->write_files(run, *history, *input.run), input, console);
   std::optional<Error> failure = ran ? ran.value().failure : ran.error();
   const std::optional<Error> damage = target.damage();
   if (damage && failure) console.error(failure->to_string());
@@ -144,37 +117,26 @@ Result<FinishedRun> execute_here(RunConfig config, const RunPlan& plan, const Ru
   return conclude_run(config, directory, std::move(history), std::move(input), console, &progress);
 }
 
-Result<FinishedRun> execute_in_guest(const RunConfig& config, const RunDirectory& directory, Progress& console) {
-  deterministic::GuestRun guest = config.guest;
-  if (config.faults.schedule) guest.schedule = directory.file(given_schedule_file);
-  auto versions = deterministic::run_in_guest(guest, directory.path(), console);
-  if (!versions) return versions.error();
-  if (const auto& description = config.system.description) versions.value()["system"] = description->file;
-  auto run = conclude_recorded(config, directory, console, versions.value());
-  if (run && !run.value().outcome.findings.empty()) {
-    if (auto kept = deterministic::keep_kernel_in(directory.path()); !kept) console.error(kept.error().to_string());
-  }
-  return run;
-}
-
 }  // namespace
 
 Result<RunPlan> prepare_run(const RunConfig& config, Progress& console) {
   auto plan = plan_run(config);
-  if (!plan || !config.is_deterministic) return plan;
-  auto ready = refuse_outside_guest(config);
-  if (ready) ready = deterministic::build_kernel_once(console);
-  if (!ready) return ready.error();
+  if (!plan) return plan;
+  for (const auto& extension : config.extensions) {
+    if (auto ready = extension->prepare(config, console); !ready) return ready.error();
+  }
   return plan;
 }
 
 Result<FinishedRun> execute_run(const RunConfig& config, const RunPlan& plan, Progress& console,
                                 const OnUnseenWrites& on_unseen_writes) {
-  heal_dead_runs(console);
+  heal_dead_runs(config, console);
   const auto directory = create_run_directory(config, console);
   if (!directory) return directory.error();
-  return config.is_deterministic ? execute_in_guest(config, directory.value(), console)
-                                 : execute_here(config, plan, directory.value(), console, on_unseen_writes);
+  for (const auto& extension : config.extensions) {
+    if (auto elsewhere = extension->execute(config, directory.value(), console)) return std::move(*elsewhere);
+  }
+  return execute_here(config, plan, directory.value(), console, on_unseen_writes);
 }
 
 }  // namespace faultline::runner

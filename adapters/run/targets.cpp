@@ -1,14 +1,11 @@
 #include "targets.hpp"
 
 #include <faultline/nemesis.hpp>
-#include <faultline/systems/target.hpp>
 
 #include <thread>
 
-#include "adapters/features/maelstrom/target.hpp"
-#include "adapters/features/suite/playing/message_reading.hpp"
-#include "adapters/features/suite/playing/playing.hpp"
 #include "adapters/platform/system.hpp"
+#include "extension.hpp"
 
 namespace faultline::runner {
 namespace {
@@ -29,7 +26,7 @@ std::vector<Trigger> triggers_of(const FaultConfig& faults) {
 // Either disks are supervised, or they are file systems whose power goes.
 Result<void> check_power_mechanism(const SystemConfig& system, const FaultConfig& faults) {
   if (!faults.uses_disk_images) return {};
-  if (system.is_running() || system.remote)
+  if (!system.placement.is_this_machine)
     return Error::bad_input("nemesis.power.mechanism=image applies only to nodes on this machine", "remove it");
   if (!faults.has("disk") && !faults.has("crash") && triggers_of<CallTrigger>(faults).empty()) return {};
   return Error::bad_input(
@@ -43,7 +40,7 @@ Result<void> check_packet_mechanism(const SystemConfig& system, const FaultConfi
   if (faults.packets == live::PacketMechanism::automatic) return {};
   const std::string asked =
       std::string("nemesis.packet.mechanism=") + (faults.packets == live::PacketMechanism::netem ? "netem" : "nfqueue");
-  if (system.is_running() || system.remote)
+  if (!system.placement.is_this_machine)
     return Error::bad_input(asked + " applies only to nodes on this machine", "remove it");
   if (system.network == live::NetworkKind::proxy)
     return Error::bad_input(asked + " requires network namespaces, not --network proxy", "remove one of them");
@@ -88,57 +85,6 @@ live::NetworkNeeds network_needs(const FaultConfig& faults, std::size_t concurre
   return needs;
 }
 
-// A saved test of the suite can be replayed with other options.
-Result<void> check_gate(const RunConfig& config) {
-  if (!needs_gate(config)) return {};
-  const std::pair<const char*, bool> obstacles[] = {{"--endpoints", config.system.is_running()},
-                                                    {"--inventory", config.system.remote.has_value()},
-                                                    {"containers", config.system.containers.has_value()},
-                                                    {"--deterministic", config.is_deterministic}};
-  for (const auto& [obstacle, is_given] : obstacles) {
-    if (!is_given) continue;
-    return Error::bad_input(std::string(config.check.reads_messages ? "--messages" : "a test of the Raft suite") +
-                                " cannot be used with " + obstacle +
-                                ": the messages between the nodes cannot be held there",
-                            "let faultline start the nodes as processes of this machine");
-  }
-  return {};
-}
-
-// Nodes that are no daemons of this process.
-struct OtherMachines {
-  std::shared_ptr<live::Machines> machines;
-  std::vector<NodeName> names;  // of all nodes that they have
-};
-
-OtherMachines machines_of(const RunConfig& config, const std::filesystem::path& directory) {
-  OtherMachines others;
-  if (auto containers = config.system.containers) {
-    for (const auto& node : containers->nodes) others.names.push_back(node.name);
-    containers->run_directory = directory;
-    containers->images = config.faults.uses_disk_images;
-    others.machines = live::containers::make_machines(std::move(*containers));
-  } else if (const auto& remote = config.system.remote) {
-    for (const auto& node : remote->inventory.nodes) others.names.push_back(node.name);
-    others.machines = live::remote::make_machines(*remote);
-  }
-  return others;
-}
-
-Result<std::unique_ptr<live::Target>> reach_running(const RunConfig& config, const std::filesystem::path& directory) {
-  live::EndpointsOptions options = config.system.access;
-  options.reads = config.system.reads;
-  options.objects = config.workload.objects;
-  options.operation_timeout = config.operation_timeout;
-  if (const auto& description = config.system.description) {
-    return systems::reach_target(
-        *description, {options, directory, config.concurrency, [] { return interrupts() > 0; }}, config.workload);
-  }
-  auto reached = config.system.row->reach(std::move(options));
-  if (!reached) return reached.error();
-  return std::unique_ptr<live::Target>(std::move(reached).value());
-}
-
 }  // namespace
 
 bool needs_supervised_disks(std::string_view group) {
@@ -151,23 +97,25 @@ bool wants_user_namespace(live::NetworkKind network, const systems::Description*
 }
 
 Result<void> check_mechanisms(const RunConfig& config) {
-  if (auto gate = check_gate(config); !gate) return gate;
+  for (const auto& extension : config.extensions) {
+    if (auto possible = extension->check(config); !possible) return possible;
+  }
   const auto power = check_power_mechanism(config.system, config.faults);
   return power ? check_packet_mechanism(config.system, config.faults) : power;
 }
 
-Result<std::unique_ptr<live::Target>> make_target(const RunConfig& config, const std::filesystem::path& directory) {
+Result<std::unique_ptr<live::Target>> make_target(const RunConfig& config, const std::filesystem::path& directory,
+                                                  live::OnReached on_reached) {
   if (auto checked = check_mechanisms(config); !checked) return checked.error();
   const SystemConfig& system = config.system;
-  if (system.is_running()) return reach_running(config, directory);
-  const auto [machines, names] = machines_of(config, directory);
+  const Placement& placement = system.placement;
   // If this fails, the network falls back to the fault proxy, and says why.
-  if (!machines && !system.maelstrom &&
+  if (!placement.has_own_network &&
       wants_user_namespace(system.network, system.description ? &*system.description : nullptr))
     (void)live::enter_user_namespace().ok();
   const bool changes_members =
       system.description ? system.description->membership.has_value() : system.row->facts.changes_members;
-  const bool can_grow = changes_members && (!machines || names.size() > system.nodes);
+  const bool can_grow = changes_members && (!placement.make_machines || placement.nodes.size() > system.nodes);
   live::TargetOptions options{.nodes = system.nodes,
                               .spares = config.faults.has("membership") && can_grow ? 1U : 0U,
                               .run_directory = directory,
@@ -175,8 +123,7 @@ Result<std::unique_ptr<live::Target>> make_target(const RunConfig& config, const
                               .needs = network_needs(config.faults, config.concurrency),
                               .concurrency = config.concurrency,
                               .disks = disks_of(config.faults, config.seed),
-                              .machines = machines,
-                              .names = names,
+                              .names = placement.nodes,
                               .binary = system.binary,
                               .upgrades = system.upgrades,
                               .reads = system.reads,
@@ -186,30 +133,23 @@ Result<std::unique_ptr<live::Target>> make_target(const RunConfig& config, const
                               .operation_timeout = config.operation_timeout,
                               .access = system.access,
                               .mvcc = config.mvcc,
-                              .server_flags = system.server_flags};
-  auto reader = open_reader(config, directory);
-  if (!reader) return reader.error();
-  options.needs.gate = needs_gate(config);
-  options.needs.reader = std::move(reader).value();
-  if (config.faults.has("learner") && !system.description && !machines) ++options.spares;
+                              .server_flags = system.server_flags,
+                              .catch_up_entries = system.log_entries,
+                              .on_reached = std::move(on_reached)};
+  if (placement.make_machines) options.machines = placement.make_machines(options);
+  if (config.faults.has("learner") && !system.description && !options.machines) ++options.spares;
   if (system.gomaxprocs) options.environment["GOMAXPROCS"] = std::to_string(*system.gomaxprocs);
-  options.catch_up_entries = system.log_entries;
-  // The tests of the suite wait for many elections and snapshots.
-  if (plays_tests(config.faults) && is_tuned_for_suite(system)) {
-    options.election_timeout = std::chrono::milliseconds(300);
-    options.heartbeat_interval = std::chrono::milliseconds(50);
-    options.catch_up_entries = system.log_entries.value_or(20);
+  for (const auto& extension : config.extensions) {
+    if (auto adjusted = extension->adjust_target(config, options); !adjusted) return adjusted.error();
   }
   options.snapshot_entries = options.catch_up_entries.value_or(options.snapshot_entries);
-  if (config.mvcc && !machines) {
+  if (config.mvcc && !options.machines) {
     options.election_timeout = config.mvcc->election_timeout;
     options.heartbeat_interval = config.mvcc->election_timeout / 10;
     options.snapshot_entries = config.mvcc->snapshot_count;
   }
-  if (system.maelstrom)
-    return maelstrom::make_target(std::move(options), *system.maelstrom, config.workload, config.seed);
-  return system.description ? systems::make_target(*system.description, std::move(options), config.workload)
-                            : system.row->start(std::move(options));
+  if (system.make_target) return system.make_target(config, std::move(options));
+  return system.row->start(std::move(options));
 }
 
 Result<void> set_up_unless_interrupted(live::Target& target, const SystemConfig& system) {
@@ -217,7 +157,7 @@ Result<void> set_up_unless_interrupted(live::Target& target, const SystemConfig&
   if (interrupts() > 0) return interrupted;
   std::jthread watcher([&](const std::stop_token& is_over) {
     while (!is_over.stop_requested() && interrupts() == 0) std::this_thread::sleep_for(std::chrono::milliseconds(20));
-    if (interrupts() > 0 && !system.is_running()) (void)target.tear_down().ok();
+    if (interrupts() > 0 && system.placement.is_supervised) (void)target.tear_down().ok();
   });
   auto ready = target.set_up();
   watcher.request_stop();

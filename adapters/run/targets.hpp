@@ -16,7 +16,8 @@ bool wants_user_namespace(live::NetworkKind network, const systems::Description*
 // Bad input: a mechanism of faults that does not go with the rest of the configuration.
 Result<void> check_mechanisms(const RunConfig& config);
 // Starts nothing. Logs go below `directory`.
-Result<std::unique_ptr<live::Target>> make_target(const RunConfig& config, const std::filesystem::path& directory);
+Result<std::unique_ptr<live::Target>> make_target(const RunConfig& config, const std::filesystem::path& directory,
+                                                  live::OnReached on_reached = {});
 // An interrupt ends the wait for nodes that start, by tearing down what there is. A running cluster is not waited for.
 Result<void> set_up_unless_interrupted(live::Target& target, const SystemConfig& system);
 

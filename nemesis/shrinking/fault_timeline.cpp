@@ -8,7 +8,7 @@
 #include <algorithm>
 
 #include "nemesis/episode_records.hpp"
-#include "nemesis/suite/episodes/episode_sentence.hpp"
+#include "nemesis/episode_words.hpp"
 #include "victims.hpp"
 
 namespace faultline {

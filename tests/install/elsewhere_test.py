@@ -26,10 +26,10 @@ class Elsewhere(AsAUser):
         self.sh(f'mkdir tree; cp {ROOT}/faultline tree/')
         self.write('tree/.ci/install', '#!/bin/sh\necho installing "$@"; exit 9\n')
         self.expect('chmod +x tree/.ci/install; tree/faultline run', 9, '^installing quick$')
-        self.expect('FAULTLINE_KERNEL=mine tree/faultline run --deterministic', 9, '^installing quick$')
+        self.expect('FAULTLINE_LAUNCHED_FOR=guest FAULTLINE_KERNEL=mine tree/faultline run', 9, '^installing quick$')
         if glob.glob('/usr/lib/faultline/kernel-*'):
             self.skipTest('the package faultline-guest is installed')
-        self.expect('tree/faultline run --deterministic', 9, '^installing guest$')
+        self.expect('FAULTLINE_LAUNCHED_FOR=guest tree/faultline run', 9, '^installing guest$')
 
     def test_the_portable_program_simulates_without_anything_live(self):
         self.sh(f'faultline-portable sim --seeds 1..2; faultline-portable replay {ROOT}/tests/scenarios/m01.json')
@@ -37,12 +37,27 @@ class Elsewhere(AsAUser):
         self.assertNotRegex(self.sh('ldd $(type -P faultline-portable)'), 'ssh|ssl|yaml')
 
     def test_the_program_that_the_launcher_builds_for_a_run_does_what_the_whole_one_does(self):
-        self.assertEqual(self.sh('exec -a faultline faultline-run run --help'), self.sh('faultline run --help'))
-        for program in ('faultline-run', 'faultline-local'):
-            run = f'{program} run --nemesis none --time-limit ${{limit}}s --rate 50/s --operation-timeout 20s'
-            self.sh_for_long_enough(f'{run}; test -s runs/latest/report.html', 0, seconds=1, too_short=2)
-        self.expect('faultline-local run --inventory nodes.toml', 3, 'only for the built-in targets')
-        self.expect('faultline-run sim', 3, "built without the subcommand 'sim'")
+        self.assertEqual(self.sh('exec -a faultline faultline-core run --help'), self.sh('faultline run --help'))
+        run = 'faultline-core run --nemesis none --time-limit ${limit}s --rate 50/s --operation-timeout 20s'
+        self.sh_for_long_enough(f'{run}; test -s runs/latest/report.html', 0, seconds=1, too_short=2)
+        self.expect('faultline-core sim', 3, "built without the subcommand 'sim'")
+
+    def test_the_core_refuses_what_needs_a_feature_before_it_does_anything(self):
+        self.sh("""echo '{"version":2,"seed":1,"decisions":[],"episodes":["test=figure-8"]}' >test.json""")
+        self.sh('echo "messages = true" >messages.toml')
+        for options, feature in (('--inventory nodes.toml', 'deployment'), ('--endpoints 127.0.0.1:1', 'deployment'),
+                                 ('--mark marks', 'deployment'), ('--system mykv', 'stores'), ('--target nats', 'stores'),
+                                 ('--target redis', 'redis'), ('--target maelstrom', 'maelstrom'), ('--deterministic', 'guest'),
+                                 ('--preset hunt', 'suite'), ('--landmarks', 'suite'), ('--schedule test.json', 'suite'),
+                                 ('messages.toml', 'suite')):
+            self.expect(f'faultline-core run {options}', 3, f"built without the feature '{feature}'")
+        self.sh('test ! -e runs')
+
+    def test_the_core_hands_such_a_command_to_its_launcher(self):
+        self.sh("""printf '#!/bin/sh\\necho "$FAULTLINE_LAUNCHED_FOR: $*"' >launcher; chmod +x launcher""")
+        self.expect("FAULTLINE_LAUNCHER_COMMAND=$'./launcher\\n--quick' faultline-core run --target redis", 0,
+                    'redis: --quick run --target redis')
+        self.expect('FAULTLINE_LAUNCHER_COMMAND=./launcher faultline run --deterministic', 0, 'guest: run --deterministic')
 
     def test_another_project_gets_an_optimised_checker_unless_it_asks_otherwise(self):
         def levels(options):

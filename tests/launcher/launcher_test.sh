@@ -14,14 +14,43 @@ cp "$root/CMakePresets.json" "$scratch/"
 cat >"$scratch/CMakeLists.txt" <<'END'
 cmake_minimum_required(VERSION 3.25)
 project(tiny LANGUAGES CXX)
+set(CMAKE_CXX_STANDARD 20)
+include_directories(.)
+add_library(launcher adapters/platform/launcher.cpp)
+link_libraries(launcher)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 file(WRITE ${CMAKE_BINARY_DIR}/uses "${FAULTLINE_FAST_FOR}")
-foreach(program faultline faultline-fast faultline-check faultline-check-fast faultline-local faultline-run raftd faultline-agent
+foreach(program faultline faultline-fast faultline-check faultline-check-fast faultline-core raftd faultline-agent
                 faultline-agent-arm64)
   add_executable(${program} adapters/main.cpp)
 endforeach()
 END
-say() { printf '#include <cstdio>\nint main(int n, char** a) { std::printf("%s %%s\\n", n > 1 ? a[1] : ""); return %s; }\n' "$1" "$2" >"$scratch/adapters/main.cpp"; }
+mkdir -p "$scratch"/{adapters/platform,history/base}
+cp "$root"/adapters/platform/launcher.[ch]pp "$scratch/adapters/platform/"
+cat >"$scratch/history/base/phrases.hpp" <<'END'
+#include <sstream>
+inline std::vector<std::string> split(const std::string& text, char separator) {
+  std::vector<std::string> parts;
+  std::istringstream in(text);
+  for (std::string part; std::getline(in, part, separator);) parts.push_back(part);
+  return parts;
+}
+END
+# Writes a program with this body. It first asks the launcher for the feature that its last argument names, as in needs=guest.
+program() {
+  cat >"$scratch/adapters/main.cpp" <<END
+#include <cstdio>
+#include <cstdlib>
+#include <string_view>
+#include "platform/launcher.hpp"
+int main(int n, char** a) {
+  faultline::remember_launcher(n, a);
+  if (std::string_view(a[n - 1]).starts_with("needs=")) faultline::ask_launcher_for(a[n - 1] + 6);
+  $1
+}
+END
+}
+say() { program "std::printf(\"$1 %s\\n\", n > 1 ? a[1] : \"\"); return $2;"; }
 expect() { [ "$1" = "$2" ] || { echo "expected '$2', found '$1'"; exit 1; }; }
 cd /
 
@@ -38,19 +67,17 @@ expect "$("$scratch/faultline" check 2>"$scratch/log")" "one check"
 expect "$(built)" "faultline-check"
 expect "$("$scratch/faultline" run 2>"$scratch/log")" "one run"
 grep -q building "$scratch/log"
-expect "$(built)" "faultline-check faultline-local raftd"
-expect "$("$scratch/faultline" run --target postgres 2>"$scratch/log")" "one run"
-expect "$(built)" "faultline-check faultline-local faultline-run raftd"
-for verb in sim doctor campaign; do expect "$("$scratch/faultline" $verb 2>"$scratch/log")" "one $verb"; done
-expect "$(built)" "faultline faultline-check faultline-local faultline-run raftd"
-mkdir "$scratch/remote"
-echo 'inventory = "nodes.toml"' >"$scratch/remote/run.toml"
-for command in "run remote/run.toml" "replay remote" "campaign --inventory nodes.toml" "doctor --heal" \
-  "run --endpoints e1:2379 --nemesis partition"; do
+expect "$(built)" "faultline-check faultline-core raftd"
+expect "$("$scratch/faultline" run --target postgres --inventory nodes.toml 2>"$scratch/log")" "one run"
+expect "$(built)" "faultline-check faultline-core raftd"
+expect "$("$scratch/faultline" sim 2>"$scratch/log")" "one sim"
+expect "$(built)" "faultline faultline-check faultline-core raftd"
+
+# A command that needs a feature is repeated once, by the whole program. One with a pipe could not be repeated.
+for command in 'run needs=deployment' 'run <(echo)' 'run --schedule=/dev/null' doctor campaign; do
   rm -f "$scratch"/build/quick/{bin/,.built-}faultline-agent
-  read -ra words <<<"$command"
-  expect "$(cd "$scratch" && ./faultline "${words[@]}" 2>log)" "one ${words[0]}"
-  expect "$(built)" "faultline faultline-agent faultline-check faultline-local faultline-run raftd"
+  expect "$(cd "$scratch" && eval "./faultline $command" 2>log)" "one ${command%% *}"
+  expect "$(built)" "faultline faultline-agent faultline-check faultline-core raftd"
 done
 
 expect "$("$scratch/faultline" check 2>"$scratch/log")" "one check"
@@ -123,8 +150,7 @@ ln -s "$scratch/faultline" "$scratch/.ci/linked"
 expect "$("$scratch/.ci/linked" run 2>/dev/null)" "three run"
 
 # From here on each program prints its path, and the variant by which it would decide to recommend --optimised.
-printf '#include <cstdio>\n#include <cstdlib>\nint main(int, char** a) { std::printf("%%s %%s", a[0], std::getenv("FAULTLINE_LAUNCHED_BUILD")); }\n' \
-  >"$scratch/adapters/main.cpp"
+program 'std::printf("%s %s", a[0], std::getenv("FAULTLINE_LAUNCHED_BUILD"));'
 cd "$scratch"
 uses() {
   local variant=${1%/*}
@@ -175,10 +201,8 @@ expect "$(cat build/quick/uses)" 'checks;live'
 uses quick/faultline-fast hunt
 expect "$(cat log)" ""
 uses quick/faultline --quick run
-echo 'deterministic = true' >'a run/run.toml'
-FAULTLINE_KERNEL=mine uses quick/faultline run --deterministic
-FAULTLINE_KERNEL=mine uses quick/faultline replay 'a run'
-FAULTLINE_KERNEL=mine uses quick/faultline shrink 'a run'
+FAULTLINE_KERNEL=mine uses quick/faultline run needs=guest
+FAULTLINE_KERNEL=mine uses quick/faultline hunt needs=guest
 uses quick/faultline-fast check 'a run'
 
 # The optimised build is made only on request, and used until a source changes.
@@ -187,6 +211,7 @@ uses release/faultline --optimised hunt
 uses release/faultline run
 expect "$(cat log)" ""
 uses quick/faultline --quick run
+uses quick/faultline --quick run needs=suite
 touch adapters/main.cpp
 uses quick/faultline-fast hunt
 

@@ -2,7 +2,7 @@
 set(bin ${PROJECT_SOURCE_DIR}/build/release/bin)
 set(kernel ${CMAKE_CURRENT_BINARY_DIR}/guest/linux)
 # The launcher builds the last two for a first check or run.
-set(programs "all faultline-check faultline-run")
+set(programs "all faultline-check faultline-core")
 
 add_test(NAME release.builds WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
          COMMAND sh -ec "cmake --preset release; cmake --build --preset release --parallel $(.ci/jobs) --target ${programs}")

@@ -14,4 +14,4 @@ class FirstUse(AsAUser):
                 self.expect(f'faultline-check verify {history} proof.json', 0, 'confirmed')
 
     def test_a_run_of_raftd_is_valid_and_has_its_report(self):
-        self.sh('faultline-run run --nemesis none --time-limit 1s --rate 50/s --operation-timeout 20s; test -s runs/latest/report.html')
+        self.sh('faultline-core run --nemesis none --time-limit 1s --rate 50/s --operation-timeout 20s; test -s runs/latest/report.html')

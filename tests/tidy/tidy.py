@@ -11,6 +11,27 @@ import re
 import sys
 
 PROCESS_GROUP = 'adapters/platform/process_group.hpp'
+LIVE = ('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/live/http')
+RAFT = tuple(f'adapters/raft/{part}' for part in ('core', 'kv', 'storage', 'host', 'gateway'))
+F = 'adapters/features/'
+
+# feature: the features that it needs. The core includes none of them, and only FEATURE_LIST names them all.
+FEATURES = {
+    'stores': (),
+    'containers': (),
+    'redis': (),
+    'serve': (),
+    'maelstrom': ('serve',),
+    'guest': (),
+    'simulator': (),
+    'campaign': ('guest', 'simulator'),
+    'setup': ('campaign', 'containers', 'guest', 'stores'),
+    'deployment': ('campaign', 'containers', 'redis', 'setup', 'stores'),
+    'suite': ('campaign', 'guest', 'setup', 'stores'),
+}
+FEATURE_LIST = 'adapters/cli/main/faultline.cpp'
+# The pure code of the suite. Any feature may include it, and the core may not.
+PURE_SUITE = ('nemesis/suite/', 'checker/raft/', 'reports/suite/')
 
 # room: (rooms it may include, and single files of others; pure?)
 ROOMS = {
@@ -20,76 +41,62 @@ ROOMS = {
     'workloads': (('history', 'checker'), True),
     'nemesis': (('history', 'workloads'), True),
     'reports': (('history', 'checker'), True),
-    'adapters/features/simulator': (('history', 'checker', 'workloads', 'nemesis'), True),
-    'adapters/features/simulator/example': (('adapters/cli',), True),
-    'adapters/features/simulator/protocols': (('history', 'workloads', 'adapters/features/simulator'), True),
     'adapters/live/clock': (('history/base',), False),
     'adapters/live/disk': (('history/base', 'nemesis/faultline/action.hpp', 'nemesis/faultline/node_view.hpp'), False),
     'adapters/live': (('history', 'workloads', 'nemesis', 'adapters/live/clock', 'adapters/live/disk', PROCESS_GROUP), False),
-    'adapters/features/deployment/ssh': (('history/base',), False),
-    'adapters/features/deployment/agent': (('history', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/live/disk', PROCESS_GROUP), False),
-    'adapters/features/deployment/remote': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/features/deployment/ssh',
-                              'adapters/features/containers', PROCESS_GROUP, 'adapters/platform/read_file.hpp',
-                              'adapters/platform/toml_table.hpp', 'adapters/features/deployment/agent/wire/daemon_exit.hpp',
-                              'adapters/features/deployment/agent/wire/clock_json.hpp', 'adapters/features/deployment/agent/wire/disk_json.hpp',
-                              'adapters/features/deployment/agent/wire/traffic_json.hpp', 'adapters/features/deployment/agent/wire/hex.hpp',
-                              'adapters/features/deployment/agent/wire/data_state.hpp', 'adapters/features/deployment/agent/wire/member_survey.hpp'), False),
-    'adapters/features/containers': (('history', 'nemesis', 'adapters/live'), False),
     'adapters/live/http': (('history', 'adapters/live'), False),
-    'adapters/features/deployment/members': (('history', 'adapters/live', 'adapters/live/http'), False),
-    # Of etcd it uses the fence of locks.
-    'adapters/features/stores': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/live/http', 'adapters/features/deployment/members', 'adapters/etcd',
-                          'adapters/description/message_settings.hpp', 'adapters/platform/toml_text.hpp', 'adapters/platform/toml_table.hpp',
-                          'adapters/platform/reference_row.hpp', PROCESS_GROUP), False),
+    'adapters/description': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/platform'), False),
+    'adapters/etcd': (LIVE, False),
     'adapters/raft/core': (('history/base',), True),
     'adapters/raft/kv': (('history/base', 'adapters/raft/core'), True),
     'adapters/raft/storage': (('history/base', 'adapters/raft/core'), True),
     'adapters/raft/gateway': (('history/base', 'adapters/raft/core', 'adapters/raft/kv'), True),
     'adapters/raft/host': (('history/base', 'adapters/raft/core', 'adapters/raft/kv', 'adapters/raft/storage'), True),
-    'adapters/raft/control': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/etcd', 'adapters/raft/host',
-                               'adapters/features/deployment/agent/network/framers.hpp'), False),
-    'adapters/raft/daemon': (('history', 'adapters/raft/core', 'adapters/raft/kv', 'adapters/raft/storage', 'adapters/raft/host',
-                              'adapters/raft/gateway', 'adapters/live'), False),
-    'adapters/features/simulator/raft': (('history', 'checker', 'workloads', 'nemesis', 'adapters/raft/core', 'adapters/raft/kv',
-                           'adapters/raft/storage', 'adapters/raft/host', 'adapters/raft/gateway', 'adapters/features/simulator',
-                           'adapters/etcd/faultline/etcd/codec.hpp', 'adapters/etcd/faultline/etcd/watch.hpp'), True),
-    'adapters/features/suite/messages': (('history', 'checker', 'nemesis', 'adapters/live', 'adapters/platform'), False),
-    'adapters/features/suite/messages/formats': (('history', 'adapters/features/suite/messages/decoder.hpp', 'adapters/platform', 'adapters/raft/core',
-                               'adapters/raft/host'), False),
-    'adapters/features/serve': (('history', 'checker', 'reports'), False),
+    'adapters/raft/control': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/etcd', 'adapters/raft/host'), False),
+    'adapters/raft/daemon': (('history', *RAFT, 'adapters/live'), False),
     'adapters/platform': (('history', 'adapters/live/local/pidfd.hpp'), False),
-    'adapters/features/guest': (('history', 'adapters/live', 'adapters/platform'), False),
     'adapters/testing': (('history', 'checker', 'reports', 'adapters/platform'), False),
     'adapters/options': (('history', 'checker', 'workloads', 'nemesis', 'adapters/platform', 'adapters/etcd/row.hpp',
-                              'adapters/features/maelstrom/row.hpp', 'adapters/raft/control/row.hpp', 'adapters/features/redis/row.hpp',
-                              'adapters/live/faultline/live/target_row.hpp', 'adapters/description/starter_languages.hpp'), False),
+                          'adapters/raft/control/row.hpp', 'adapters/live/faultline/live/target_row.hpp',
+                          'adapters/description/starter_languages.hpp'), False),
     'adapters/run/model_program': (('history', 'checker', 'adapters/platform'), False),
     'adapters/run/results': (('history', 'checker', 'reports', 'adapters/platform', 'adapters/run/model_program'), False),
     'adapters/run': (('history', 'checker', 'workloads', 'nemesis', 'reports', 'adapters/platform', 'adapters/run/results',
-                         'adapters/features/guest', 'adapters/live', 'adapters/features/deployment/remote', 'adapters/features/containers',
-                         'adapters/features/stores', 'adapters/features/maelstrom', 'adapters/features/suite/messages'), False),
-    'adapters/features/campaign': (('history', 'reports', 'adapters/platform', 'adapters/features/campaign/ledger',
-                           'adapters/live/leftovers/mounts.hpp'), False),
-    'adapters/features/suite/hunt': (('history', 'workloads', 'nemesis', 'reports', 'adapters/platform', 'adapters/features/campaign',
-                                'adapters/features/campaign/ledger', 'adapters/features/suite/planning', 'adapters/live/leftovers/mounts.hpp'), False),
-    'adapters/features/suite/planning': (('history', 'nemesis', 'reports', 'adapters/features/campaign/ledger', 'adapters/platform/spelling.hpp'), True),
-    # The matrix, the records and the triage of campaigns: pure, beside the table of options that the matrix is checked against.
-    'adapters/features/campaign/ledger': (('history', 'nemesis', 'reports', 'adapters/options', 'adapters/platform/spelling.hpp',
-                                      'adapters/platform/reference_row.hpp', 'adapters/platform/toml_text.hpp'), True),
-    'adapters/features/campaign/triage/rules': (('history', 'nemesis'), True),
-    'adapters/features/campaign/triage': (('history', 'nemesis', 'reports', 'adapters/features/campaign/triage/rules', 'adapters/platform', 'adapters/run',
-                         'adapters/run/results', 'adapters/features/campaign/job_pool.hpp', 'adapters/features/suite/hunt/hunt_directory.hpp',
-                         'adapters/live', 'adapters/features/stores', 'adapters/run/model_program'), False),
+                      'adapters/live', 'adapters/description'), False),
     'adapters/cli': (None, False),
     'tests': (None, False),
+
+    # A feature may include the whole core. These parts of features may include less.
+    **{f'{F}{feature}': (None, False) for feature in FEATURES},
+    f'{F}simulator': (('history', 'checker', 'workloads', 'nemesis'), True),
+    f'{F}simulator/commands': (None, False),
+    f'{F}simulator/main': (None, False),
+    f'{F}simulator/example': ((f'{F}simulator/commands',), True),
+    f'{F}simulator/protocols': (('history', 'workloads', f'{F}simulator'), True),
+    f'{F}simulator/raft': (('history', 'checker', 'workloads', 'nemesis', *RAFT, f'{F}simulator',
+                            'adapters/etcd/faultline/etcd/codec.hpp', 'adapters/etcd/faultline/etcd/watch.hpp'), True),
+    f'{F}deployment/ssh': (('history/base',), False),
+    f'{F}deployment/agent': (('history', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/live/disk', PROCESS_GROUP,
+                              'adapters/raft/control/peer_framer.hpp', f'{F}deployment/agent/wire'), False),
+    f'{F}deployment/agent/wire': (('history', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/live/disk'), False),
+    f'{F}deployment/remote': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/platform',
+                               f'{F}deployment/ssh', f'{F}deployment/agent/wire', f'{F}containers',
+                               f'{F}deployment/members/running_target.hpp'), False),
+    f'{F}deployment/members': ((*LIVE, f'{F}stores/clients/member_report.hpp'), False),
+    f'{F}suite/messages': (('history', 'checker', 'nemesis', 'adapters/live', 'adapters/platform', 'adapters/description'), False),
+    f'{F}suite/messages/formats': (('history', f'{F}suite/messages/decoder.hpp', 'adapters/platform', 'adapters/raft/core',
+                                    'adapters/raft/host'), False),
+    f'{F}suite/planning': (('history', 'nemesis', 'reports', f'{F}campaign/ledger', 'adapters/platform/spelling.hpp'), True),
+    # The matrix, the records and the triage of campaigns: pure, beside the table of options that the matrix is checked against.
+    f'{F}campaign/ledger': (('history', 'nemesis', 'reports', 'adapters/options', 'adapters/platform/spelling.hpp',
+                             'adapters/platform/reference_row.hpp', 'adapters/platform/toml_text.hpp',
+                             'adapters/platform/toml_table.hpp'), True),
+    f'{F}campaign/triage/rules': (('history', 'nemesis'), True),
 }
-# Of every folder below adapters/ that has a row.hpp.
-TARGET_ROOM = (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/live/http', 'adapters/features/deployment/members',
-                'adapters/description/message_settings.hpp'), False)
-EXPORTED = ('history/base', 'history', 'checker', 'workloads', 'nemesis', 'reports', 'adapters/features/simulator', 'adapters/cli',
-            'adapters/testing')
+EXPORTED = ('history/base', 'history', 'checker', 'workloads', 'nemesis', 'reports', 'adapters/testing', f'{F}simulator',
+            f'{F}simulator/commands')
 # Within their room, each of these folders may include only those before it.
-LAYERS = ('nemesis/suite/stage', 'nemesis/suite/steps', 'nemesis/suite', 'nemesis/suite/walks', 'nemesis/suite/episodes', 'nemesis/suite/player')
+LAYERS = tuple(f'nemesis/suite/{layer}' for layer in ('stage', 'steps', 'scripts', 'walks', 'episodes', 'player'))
 THREADS_ALLOWED = ('checker/parallel.cpp',)
 # It times a limit for a caller who brings no clock.
 STEADY_CLOCK_ALLOWED = 'checker/parallel.cpp'
@@ -120,8 +127,24 @@ def room_of(path):
 
 
 def includes_higher_layer(path: str, target: str) -> bool:
-    own, other = ('/'.join(name.split('/')[:2]) for name in (path, target))
+    own, other = ('/'.join(name.split('/')[:3]) for name in (path, target))
     return own in LAYERS and other in LAYERS[LAYERS.index(own) + 1:]
+
+
+def feature_of(path: str) -> str | None:
+    return path.split('/')[2] if path.startswith(F) else None
+
+
+def crosses_boundary(path: str, target: str) -> str | None:
+    """Says why the file may not include the target, if that is of a feature."""
+    own, other = feature_of(path), feature_of(target)
+    if path.startswith('tests/') or path == FEATURE_LIST:
+        return None
+    if own is not None:
+        return None if other in (None, own, *FEATURES[own]) else f'the feature {own} may not include the feature {other}'
+    if other is None and target.startswith(PURE_SUITE) and not path.startswith(PURE_SUITE):
+        other = 'suite'
+    return None if other is None else f'the core may not include the feature {other}'
 
 
 def allowed_rooms(room):
@@ -156,7 +179,7 @@ def check_includes(files, findings):
         if room is None:
             findings.append(f'{path}:1: lies in no room of the architecture')
             continue
-        rooms = None if ROOMS[room][0] is None else allowed_rooms(room)
+        rooms = None if ROOMS[room][0] is None or path == f'{room}/feature.hpp' else allowed_rooms(room)
         is_public = room in EXPORTED and '/faultline/' in '/' + path
         for number, line in enumerate(strip_comments(text).split('\n'), 1):
             found = re.match(r'\s*#\s*include\s*([<"])([^>"]+)[>"]', line)
@@ -167,7 +190,7 @@ def check_includes(files, findings):
                 target = public[name]
             elif found.group(1) == '"':
                 beside = (pathlib.PurePosixPath(path).parent / name).as_posix()
-                above = [(folder / name).as_posix() for folder in pathlib.PurePosixPath(room, 'file').parents]
+                above = [(folder / name).as_posix() for folder in pathlib.PurePosixPath(path).parents]
                 target = next((c for c in (beside, *above) if c in files), None)
                 if target is None:
                     continue
@@ -178,6 +201,8 @@ def check_includes(files, findings):
             target_room = room_of(target)
             if rooms is not None and target_room not in rooms and target not in rooms:
                 findings.append(f'{path}:{number}: {room} may not include {target_room} ({name})')
+            if why := crosses_boundary(path, target):
+                findings.append(f'{path}:{number}: {why} ({name})')
             if includes_higher_layer(path, target):
                 findings.append(f'{path}:{number}: {name} lies in a higher layer')
             if is_public and '/faultline/' not in '/' + target:
@@ -250,7 +275,6 @@ def check_unique_types(files, findings):
 def main():
     root = pathlib.Path(sys.argv[1])
     files = dict(sources(root))
-    ROOMS.update({f'adapters/{row.parent.name}': TARGET_ROOM for row in root.glob('adapters/*/row.hpp')})
     findings = []
     check_includes(files, findings)
     check_purity(files, findings)

@@ -53,7 +53,19 @@ class Tidy(unittest.TestCase):
 
     def test_a_layer_includes_only_those_below_it(self):
         for own, other, code in (('stage', 'player', 1), ('player', 'stage', 0)):
-            files = {f'nemesis/{own}/x.cpp': f'#include "nemesis/{other}/y.hpp"\n', f'nemesis/{other}/y.hpp': '// A header.\n#pragma once\n'}
+            files = {f'nemesis/suite/{own}/x.cpp': f'#include "nemesis/suite/{other}/y.hpp"\n', f'nemesis/suite/{other}/y.hpp': '// A header.\n#pragma once\n'}
+            self.assertEqual(findings(files)[0], code)
+
+    def test_the_core_includes_no_feature_except_in_their_list(self):
+        for header in ('adapters/features/deployment/feature.hpp', 'nemesis/suite/steps/step.hpp'):
+            for path, code in (('adapters/cli/run/x.cpp', 1), ('adapters/run/x.cpp', 1), ('adapters/cli/main/faultline.cpp', 0)):
+                found, out = findings({path: f'#include "{header}"\n', header: '// Prose.\n#pragma once\n'})
+                self.assertEqual((found, 'the core may not include the feature' in out), (code, code == 1), out)
+
+    def test_a_feature_includes_only_the_features_that_it_needs(self):
+        for own, other, code in (('campaign', 'suite', 1), ('suite', 'campaign', 0)):
+            header = f'adapters/features/{other}/feature.hpp'
+            files = {f'adapters/features/{own}/x.cpp': f'#include "{header}"\n', header: '// Prose.\n#pragma once\n'}
             self.assertEqual(findings(files)[0], code)
 
     def test_an_arrow_between_rooms_without_one_is_found(self):

@@ -9,7 +9,7 @@
 
 #include "adapters/features/campaign/moved_pages.hpp"
 #include "adapters/features/suite/hunt/activity.hpp"
-#include "nemesis/suite/episodes/episode_sentence.hpp"
+#include "nemesis/episode_words.hpp"
 #include "reports/stored/test_steps.hpp"
 
 namespace faultline::campaign {

@@ -3,21 +3,19 @@
 #include <faultline/systems/needs.hpp>
 
 #include <fmt/format.h>
+#include <faultline/online.hpp>
 
-#include "adapters/features/deployment/options/access.hpp"
-#include "adapters/features/deployment/options/deployment_options.hpp"
-#include "adapters/features/guest/guest_options.hpp"
-#include "adapters/features/maelstrom/maelstrom_options.hpp"
-#include "adapters/features/suite/presets/preset_options.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/run/missing_faults.hpp"
-#include "adapters/run/refusals.hpp"
+#include "adapters/run/sampling.hpp"
 #include "adapters/run/schedule_file.hpp"
 #include "check/judge.hpp"
 #include "check/model_option.hpp"
+#include "features.hpp"
 #include "mvcc_options.hpp"
 #include "program_options.hpp"
 #include "targets/targets.hpp"
+#include "workloads/maelstrom/workloads.hpp"
 #include "workloads/padding.hpp"
 
 namespace faultline::cli {
@@ -106,31 +104,15 @@ runner::RunConfig plain_config(const Settings& settings, std::string system_name
       .has_cold_keys = settings.given("cold-keys") && settings.text("cold-keys") != "none",
       .deletes_cold_keys = settings.text("cold-keys") == "delete",
       .value_size = settings.optional_size("value-size").value_or(0),
-      .writes_landmarks = settings.flag("landmarks"),
       .is_deterministic = settings.flag("deterministic"),
       .out = settings.text("out")};
-  add_maelstrom_options(settings, config);
+  for (const FeatureHooks* hooks : feature_hooks()) hooks->read_options(settings, config);
   return config;
 }
 
-Result<live::remote::RemoteOptions> remote_in(const Settings& settings, const runner::SystemConfig& system,
-                                              Console& console) {
-  auto inventory = live::remote::read_inventory(settings.text("inventory"));
-  if (!inventory) return inventory.error();
-  const systems::NodeDescription* node = system.description ? &system.description->node : nullptr;
-  return live::remote::RemoteOptions{.inventory = std::move(inventory).value(),
-                                     .target = system.name,
-                                     .uploads = node != nullptr ? node->uploads : system.upgrades,
-                                     .note = [&console](const std::string& text) { console.note(text); },
-                                     .program = node != nullptr
-                                                    ? "the commands under [node] in " + settings.description_path()
-                                                    : std::string(system.row->facts.program),
-                                     .more_ports = node != nullptr ? node->ports.size() - 2 : 0};
-}
-
-systems::NodesAre where_nodes_are(const Settings& settings, const Described& described) {
-  if (settings.given("endpoints")) return systems::NodesAre::running;
-  return settings.given("inventory") || described.containers ? systems::NodesAre::elsewhere : systems::NodesAre::here;
+systems::NodesAre where_nodes_are(const runner::Placement& placement) {
+  if (!placement.is_supervised) return systems::NodesAre::running;
+  return placement.is_default() ? systems::NodesAre::here : systems::NodesAre::elsewhere;
 }
 
 Result<void> check_server_options(const Settings& settings) {
@@ -154,27 +136,6 @@ Result<void> settle_clients(Settings& settings, bool has_faults) {
   const auto usual = std::max<Duration>(settings.duration("operation-timeout") / 4, std::chrono::seconds(1));
   settings.set("replace-after",
                has_faults && !holds ? fmt::format("{}ms", usual / std::chrono::milliseconds(1)) : "0s");
-  return {};
-}
-
-// Refuses a key of --set that would change nothing. Keys that a sampled choice of faults has left without their group,
-// and those of a run that is repeated by its schedule, are dropped.
-Result<void> settle_fault_keys(Settings& settings, const std::vector<std::string>& groups, bool has_schedule,
-                               bool are_groups_sampled) {
-  for (const auto& entry : std::map(settings.nemesis_parameters())) {
-    const auto parts = split(entry.first, '.');
-    const bool is_in_run = std::ranges::count(groups, parts[0]) > 0, has_preset = settings.given("preset");
-    if (parts[1] == "mechanism" || (is_in_run && !has_schedule && !(has_preset && parts[1] == "interval"))) continue;
-    const std::string key = "nemesis." + entry.first;
-    settings.unset_nemesis_parameter(entry.first);
-    if (!settings.is_option_set_by_key(key) || are_groups_sampled) continue;
-    if (has_schedule)
-      return Error::bad_input("--set " + key + " has no effect with --schedule", "change the schedule instead");
-    if (is_in_run) return Error::bad_input("--set " + key + " has no effect with --preset", "use --recovery-time");
-    return Error::bad_input(
-        fmt::format("--set {} has no effect: {} is not among the faults of this run", key, parts[0]),
-        fmt::format("add {} to --nemesis", parts[0]));
-  }
   return {};
 }
 
@@ -260,8 +221,11 @@ void settle_required_faults(Settings& settings, bool has_schedule) {
   settings.set("require-faults", required);
 }
 
-// All but the faults of a preset.
-Result<runner::RunConfig> configure_system(Settings& settings, const Schedule* schedule, Console& console) {
+// All but the faults.
+Result<runner::RunConfig> configure_system(RunRequest& request) {
+  Settings& settings = request.settings;
+  const Schedule* const schedule = request.schedule;
+  Console& console = request.console;
   const bool has_default_faults = !settings.given("nemesis") && schedule == nullptr;
   if (schedule != nullptr && settings.is_described())
     settings.set("nemesis", join(runner::packages_of(*schedule), ","));
@@ -289,9 +253,6 @@ Result<runner::RunConfig> configure_system(Settings& settings, const Schedule* s
   runner::SystemConfig& system = config.system;
   if (lacks_partitions && system.network != live::NetworkKind::proxy)
     config.faults.missing.push_back(runner::missing_fault("partition", lack_of_namespaces()));
-  system.access = endpoints_options(settings, reached_as(*system.row).facts);
-  system.access.follows_members = settings.flag("cluster");
-  system.access.is_repair = settings.flag("repair");
   system.access.skips_hashkv = settings.flag("skip-hashkv");
   if (settings.text("protocol") == "grpc") system.access.protocol = live::Protocol::grpc;
   if (settings.text("protocol") == "json") system.access.protocol = live::Protocol::json;
@@ -304,78 +265,99 @@ Result<runner::RunConfig> configure_system(Settings& settings, const Schedule* s
   if (auto usable = check_cold_keys(config, described); !usable) return usable.error();
   config.mvcc = mvcc.value();
   if (described) {
-    if (auto listed = check_member_list(settings, described->system); !listed) return listed.error();
-    auto complete = systems::with_needs(described->system, where_nodes_are(settings, *described));
-    if (!complete) return complete.error();
-    system.description = std::move(complete).value();
-    system.containers = described->containers;
+    system.description = described->system;
+    if (!described->placement.is_default()) system.placement = described->placement;
     system.upgrades.clear();  // The description has them now.
     system.promises_rollback = system.promises_rollback || described->system.node.promises_rollback;
     system.recovery_limit = described->system.node.recovery_limit;
     system.failover_limit = described->system.node.failover_limit;
-  } else if (system.server_flags.empty() && !system.maelstrom && !settings.given("inventory") && !system.is_running()) {
+  }
+  std::ranges::copy(request.extensions, std::back_inserter(config.extensions));
+  if (auto added = call_hooks(&FeatureHooks::configure, request, config); !added) return added.error();
+  if (described) {
+    auto complete = systems::with_needs(described->system, where_nodes_are(system.placement));
+    if (!complete) return complete.error();
+    system.description = std::move(complete).value();
+  } else if (system.is_built_in() && system.server_flags.empty() && system.placement.is_default()) {
     // Several election timeouts of raftd and etcd, as long as those are the ones that Faultline gives them.
     system.failover_limit = std::chrono::seconds(10);
   }
   if (settings.given("fails-over-within")) system.failover_limit = settings.optional_duration("fails-over-within");
   system.recovery_limit = settings.optional_duration("recovers-within").value_or(system.recovery_limit);
-  if (settings.given("inventory") && !system.is_running()) {
-    auto remote = remote_in(settings, system, console);
-    if (!remote) return remote.error();
-    system.remote = std::move(remote).value();
-  }
   return config;
 }
 
 }  // namespace
 
-Result<runner::RunConfig> configure_run(Settings settings, const Schedule* schedule, Console& console) {
-  if (auto fitting = check_option_pairs(settings, schedule != nullptr); !fitting) return fitting.error();
-  choose_target_of_inventory(settings);
+Result<runner::RunConfig> configure_run(Settings given, const Schedule* schedule, Console& console) {
+  RunRequest request{.settings = std::move(given), .schedule = schedule, .console = console};
+  Settings& settings = request.settings;
+  const bool has_schedule = schedule != nullptr;
+  request.names_faults = settings.given("nemesis");
+  if (auto present = require_features(settings); !present) return present.error();
+  if (auto present = require_feature(has_schedule && !schedule->episodes.empty() ? "suite" : ""); !present)
+    return present.error();
+  if (auto fitting = check_option_pairs(settings, has_schedule); !fitting) return fitting.error();
   if (auto settled = settle_model_program(settings); !settled) return settled.error();
-  const bool has_preset = settings.given("preset"), names_faults = settings.given("nemesis");
-  settle_required_faults(settings, schedule != nullptr);
-  if (auto sampled = has_preset ? sample_settings(settings) : Result<void>(); !sampled) return sampled.error();
-  auto deployment = settle_deployment(settings, schedule, console);
-  if (!deployment) return deployment.error();
-  // With an actions file, --actions does not mean those of a description.
-  const std::string actions_of_file = settings.given("actions-file") ? settings.text("actions") : "";
-  if (!actions_of_file.empty()) settings.unset("actions");
-  auto made = configure_system(settings, schedule, console);
+  settle_required_faults(settings, has_schedule);
+  if (auto settled = call_hooks(&FeatureHooks::settle_options, request); !settled) return settled.error();
+
+  auto made = configure_system(request);
   if (!made) return made;
-  if (!actions_of_file.empty()) settings.set("actions", actions_of_file);
   runner::RunConfig& config = made.value();
-  config.deployment = std::move(deployment).value();
-  const auto groups =
-      has_preset && !names_faults ? groups_of_preset(settings, config) : PresetGroups{config.faults.packages};
-  const bool are_groups_sampled = config.mvcc && !names_faults && schedule == nullptr && !has_preset;
-  if (auto settled = settle_fault_keys(settings, groups.possible, schedule != nullptr, are_groups_sampled); !settled)
+  if (auto settled = settle_clock_skew(settings, config, has_schedule, request.names_faults); !settled)
     return settled.error();
-  if (auto settled = settle_clock_skew(settings, config, schedule != nullptr, names_faults); !settled)
+  if (auto chosen = call_hooks(&FeatureHooks::choose_faults, request, config); !chosen) return chosen.error();
+  const bool are_groups_sampled = config.mvcc && !request.names_faults && !has_schedule;
+  if (auto settled = settle_fault_keys(settings, config.faults.packages, has_schedule, are_groups_sampled); !settled)
     return settled.error();
-  if (has_preset) {
-    if (auto possible = names_faults && !config.is_deterministic ? runner::refuse_impossible(config) : Result<void>();
-        !possible)
-      return possible.error();
-    if (auto sampled = sample_faults(settings, config, groups, console); !sampled) return sampled.error();
-    if (auto settled = settle_fault_keys(settings, {}, true, true); !settled) return settled.error();
-    // In run.toml the key would ask for power losses that the schedule does not have.
-    if (!config.faults.has("power")) {
-      settings.unset_nemesis_parameter("power.mechanism");
-      config.faults.uses_disk_images = false;
-    }
-  }
-  if (schedule != nullptr) config.faults.schedule = *schedule;
-  if (config.is_deterministic) {
-    if (auto settled = settle_deterministic(settings, config); !settled) return settled.error();
-    if (auto settled = settle_fault_keys(settings, {}, true, true); !settled) return settled.error();
-  }
+  if (has_schedule) config.faults.schedule = *schedule;
   if (auto added = add_proposed_workload(settings, config); !added) return added.error();
+
   if (config.faults.schedule) settings.set("schedule", runner::given_schedule_file);
   settings.set("yes", "");  // a user who repeats the run elsewhere is asked again
+  if (auto finished = call_hooks(&FeatureHooks::finish, request, config); !finished) return finished.error();
   config.toml = settings.to_toml();
-  if (config.is_deterministic) config.guest = guest_run_of(settings, config);
   return made;
+}
+
+Result<void> settle_fault_keys(Settings& settings, const std::vector<std::string>& groups, bool has_schedule,
+                               bool are_groups_sampled) {
+  for (const auto& entry : std::map(settings.nemesis_parameters())) {
+    const auto parts = split(entry.first, '.');
+    const bool is_in_run = std::ranges::count(groups, parts[0]) > 0, has_preset = settings.given("preset");
+    if (parts[1] == "mechanism" || (is_in_run && !has_schedule && !(has_preset && parts[1] == "interval"))) continue;
+    const std::string key = "nemesis." + entry.first;
+    settings.unset_nemesis_parameter(entry.first);
+    if (!settings.is_option_set_by_key(key) || are_groups_sampled) continue;
+    if (has_schedule)
+      return Error::bad_input("--set " + key + " has no effect with --schedule", "change the schedule instead");
+    if (is_in_run) return Error::bad_input("--set " + key + " has no effect with --preset", "use --recovery-time");
+    return Error::bad_input(
+        fmt::format("--set {} has no effect: {} is not among the faults of this run", key, parts[0]),
+        fmt::format("add {} to --nemesis", parts[0]));
+  }
+  return {};
+}
+
+void drop_fault_keys(Settings& settings) { (void)settle_fault_keys(settings, {}, true, true).ok(); }
+
+bool can_check_online(const Settings& run) {
+  const WorkloadInfo workload = find_workload(run.text("workload")).value();
+  const std::string level = run.text("consistency");
+  return workload.objects != Objects::revisions && (level.empty() || level == "linearizable") &&
+         OnlineChecker::make(workload.model, {}).ok();
+}
+
+Nodes known_nodes(Settings settings) {
+  const auto read = described_by(settings);
+  if (!read || settings.given("inventory") || settings.given("endpoints")) return {};
+  const std::optional<Described>& described = read.value();
+  if (described && !described->placement.is_default()) return described->placement.nodes;
+  if (described && !described->system.sizes.empty() && !settings.given("nodes"))
+    settings.set("nodes", std::to_string(described->system.sizes.front()));
+  settings.set("seed", "0");
+  return runner::node_names(plain_config(settings, "").system);
 }
 
 std::filesystem::path schedule_path(const Settings& settings) {

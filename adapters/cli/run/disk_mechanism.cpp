@@ -40,7 +40,7 @@ bool preset_prefers_images(const Settings& given, const runner::RunConfig& confi
 }
 
 std::optional<Settings> with_images(Settings settings, const runner::RunConfig& config) {
-  const bool is_open = !settings.nemesis_parameter("power", "mechanism") && !config.system.remote;
+  const bool is_open = !settings.nemesis_parameter("power", "mechanism") && config.system.placement.is_this_machine;
   if (!is_open || !config.faults.has("power")) return std::nullopt;
   if (settings.given("preset")) {
     if (!preset_prefers_images(settings, config)) return std::nullopt;

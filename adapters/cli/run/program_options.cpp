@@ -69,7 +69,7 @@ Result<void> settle_only_key(const systems::Description& system, runner::RunConf
   if (!first_keys.contains(config.workload.name) || config.has_cold_keys)
     return Error::bad_input("a system with keyed = false takes neither this workload nor --cold-keys",
                             "choose register, cas-register, kv-append, set or queue");
-  if (config.system.is_running())
+  if (!config.system.placement.is_supervised)
     return Error::bad_input(
         "--endpoints cannot be used with keyed = false: the run would change the only object, which is not its own",
         "let faultline start the system");

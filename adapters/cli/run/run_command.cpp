@@ -7,11 +7,6 @@
 
 #include <faultline/formats.hpp>
 
-#include "adapters/features/deployment/options/deployment_options.hpp"
-#include "adapters/features/deployment/options/inventory.hpp"
-#include "adapters/features/suite/commands/suite_offer.hpp"
-#include "adapters/features/suite/commands/upgrade_run.hpp"
-#include "adapters/features/suite/presets/preset_options.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/run/missing_faults.hpp"
 #include "adapters/run/runner.hpp"
@@ -20,6 +15,7 @@
 #include "commands.hpp"
 #include "configure.hpp"
 #include "disk_mechanism.hpp"
+#include "features.hpp"
 #include "targets/targets.hpp"
 
 namespace faultline::cli {
@@ -63,7 +59,9 @@ struct PreparedRun {
 Result<PreparedRun> prepare(const Settings& settings, const Schedule* schedule, Console& console) {
   auto config = configure_run(settings, schedule, console);
   if (!config) return config.error();
-  if (const auto completed = with_snapshot_action(config.value())) return prepare(settings, &*completed, console);
+  for (const FeatureHooks* hooks : feature_hooks()) {
+    if (const auto completed = hooks->complete_schedule(config.value())) return prepare(settings, &*completed, console);
+  }
   auto plan = runner::prepare_run(config.value(), console);
   if (!plan) return plan.error();
   return PreparedRun{std::move(config).value(), std::move(plan).value()};
@@ -97,9 +95,8 @@ Result<runner::FinishedRun> execute(const PreparedRun& first, const Settings& se
     }
     return false;
   };
-  // An earlier run of the hunt may have found that out.
-  const auto experience = experience_in(settings);
-  if (!experience || experience.value().unseen_writes.empty() || !choose_anew(experience.value().unseen_writes)) {
+  const std::string& expected = first.config.faults.expected_unseen_writes;
+  if (expected.empty() || !choose_anew(expected)) {
     auto run = runner::execute_run(first.config, first.plan, console, choose_anew);
     if (!second) return run;
   }
@@ -111,17 +108,9 @@ int run_and_print(Settings settings, const Schedule* schedule, Console& console,
   const auto prepared = prepare(settings, schedule, console);
   if (!prepared) return fail(prepared.error(), console);
   const runner::RunConfig& config = prepared.value().config;
-  if (settings.flag("dry-run")) {
-    const auto surveyed = surveyed_plan(config);
-    if (!surveyed) return fail(surveyed.error(), console);
-    const std::string& plan = surveyed.value();
-    console.result((console.json() ? to_json(Value::map({{"schema", 1}, {"plan", plan}})) : plan) + "\n");
-    return 0;
-  }
-  if (auto agreed = agree_to_deployment(config, settings.flag("yes"), console); !agreed)
-    return fail(agreed.error(), console);
-  if (auto agreed = agree_to_inventory(config, settings.flag("yes"), console); !agreed)
-    return fail(agreed.error(), console);
+  const auto starts = confirm_run(config, settings.flag("yes"), console);
+  if (!starts) return fail(starts.error(), console);
+  if (!starts.value()) return 0;
   const PageOpener opener(settings.flag("open"));
   const auto run = execute(prepared.value(), settings, schedule, console);
   const int code = run ? print_run(run.value(), opener, console, afterword) : fail(run.error(), console);
@@ -130,14 +119,11 @@ int run_and_print(Settings settings, const Schedule* schedule, Console& console,
 
 }  // namespace
 
-int run_command(Settings settings, Console& console) {
-  if (const auto upgrade = settings.given("schedule") ? std::nullopt : plan_upgrade_run(settings, console))
-    return run_and_print(std::move(settings), &*upgrade, console, {});
-  return run_and_tell(std::move(settings), console, {});
-}
+int run_command(Settings settings, Console& console) { return run_and_tell(std::move(settings), console, {}); }
 
 int run_and_tell(Settings settings, Console& console, const Afterword& afterword) {
   if (!settings.given("schedule")) return run_and_print(std::move(settings), nullptr, console, afterword);
+  if (auto present = require_features(settings); !present) return fail(present.error(), console);
   const auto schedule = runner::read_schedule(schedule_path(settings), known_nodes(settings));
   if (!schedule) return fail(schedule.error(), console);
   auto named = settings.list("nemesis");

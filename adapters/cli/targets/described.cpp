@@ -12,41 +12,11 @@
 
 #include "adapters/options/units.hpp"
 #include "next_versions.hpp"
+#include "run/features.hpp"
 #include "workloads/proposed.hpp"
 
 namespace faultline::cli {
 namespace {
-
-namespace containers = live::containers;
-
-Result<containers::ContainerOptions> containers_of(const Settings& settings, const systems::Description& system) {
-  const systems::NodeDescription& node = system.node;
-  containers::ContainerOptions options{.runtime = node.runtime, .compose = node.compose};
-  if (settings.given("compose")) options.compose = std::filesystem::absolute(settings.text("compose"));
-  options.compose = options.compose.lexically_normal();
-  auto numbers = node.port_numbers;
-  if (options.compose.empty()) {
-    std::set<std::string> seen;  // without {index} it is one
-    for (std::size_t n = 1; n <= settings.number("nodes") && seen.insert(container_of(system, n)).second; ++n)
-      options.nodes.push_back({fmt::format("n{}", n), container_of(system, n)});
-  } else {
-    const auto services = containers::node_services(
-        options.compose, settings.given("nodes-of") ? settings.list("nodes-of") : node.services, node.runtime);
-    if (!services) return services.error();
-    options.nodes = containers::nodes_of(services.value().nodes, /*guess_ports=*/!numbers.contains("client"));
-  }
-  if (auto set = containers::set_client_ports(options.nodes, node.client_ports); !set) return set.error();
-  if (std::ranges::count(options.nodes, 0, &containers::ContainerNode::client_port) == 0) numbers.emplace("client", 0);
-  numbers.emplace("peer", 0);  // cuts go by address
-  for (const std::string& port : node.ports) {
-    if (!numbers.contains(port))
-      return Error::bad_input(
-          fmt::format("{}: the port '{}' of the containers is not known", system.file.string(), port),
-          fmt::format("add [node] ports = {{ {} = 8080 }}", port));
-    options.ports.push_back(numbers[port]);
-  }
-  return options;
-}
 
 bool is_target_name(const std::string& word) { return !why_not(*find_option(*find_verb("run"), "target"), word); }
 
@@ -125,18 +95,16 @@ Result<void> settle_workload(Settings& settings, const systems::Description& sys
                                       join(split(find_workload(name).value().functions, '|'), ", "), name));
 }
 
-Result<void> settle_containers(Settings& settings, const containers::ContainerOptions& options) {
-  if (settings.given("nodes") && settings.number("nodes") != options.nodes.size())
-    return Error::bad_input(
-        fmt::format("--nodes {}: there are {} containers", settings.number("nodes"), options.nodes.size()),
-        "remove --nodes");
-  if (settings.text("network") == "proxy")
-    return Error::bad_input("--network proxy: containers have a network of their own", "remove it");
-  settings.set("nodes", std::to_string(options.nodes.size()));
-  if (settings.given("compose")) settings.set("compose", options.compose);
-  if (std::ranges::count(settings.list("nemesis"), "power") > 0)
-    settings.set_nemesis_parameter("power.mechanism", "image");
-  return {};
+// A cluster that already runs has any number of nodes.
+Result<void> check_size(const Settings& settings, const systems::Description& system) {
+  const std::uint64_t nodes = settings.number("nodes");
+  const bool is_listed = system.sizes.empty() || std::ranges::count(system.sizes, nodes) > 0;
+  if (settings.given("endpoints") || (is_listed && nodes >= system.least_nodes)) return {};
+  return Error::bad_input(is_listed
+                              ? fmt::format("--nodes {}: {} names n{}", nodes, system.file.string(), system.least_nodes)
+                              : fmt::format("--nodes {}: {} supports these cluster sizes: {}", nodes, system.name,
+                                            fmt::join(system.sizes, ", ")),
+                          "choose another number, or remove --nodes");
 }
 
 }  // namespace
@@ -168,9 +136,8 @@ Result<std::optional<Described>> described_by(const Settings& settings) {
   if (!settings.given("compose") && node.compose.empty() && node.container.empty())
     return Error::bad_input(described.system.file.string() + " does not say how a node starts",
                             R"(add [node] start = ["./server", "--listen={client}"], or use --endpoints or --compose)");
-  auto options = containers_of(settings, described.system);
-  if (!options) return options.error();
-  described.containers = std::move(options).value();
+  if (auto present = require_feature("containers"); !present) return present.error();
+  if (auto placed = call_hooks(&FeatureHooks::place_nodes, settings, described); !placed) return placed.error();
   return std::optional(std::move(described));
 }
 
@@ -190,13 +157,11 @@ Result<void> settle_described(Settings& settings, const Described& described) {
   systems::declare_secrets(system);
   const bool are_faults_asked_for = settings.given("nemesis");
   if (settings.given("endpoints")) settings.set("nodes", std::to_string(settings.list("endpoints").size()));
-  if (!settings.given("nodes") && !system.sizes.empty() && !described.containers)
+  if (!settings.given("nodes") && !system.sizes.empty() && described.placement.is_default())
     settings.set("nodes", std::to_string(system.sizes.front()));
   if (auto settled = settle_parameters(settings, system); !settled) return settled;
   if (auto settled = settle_workload(settings, system); !settled) return settled;
-  if (auto settled = described.containers ? settle_containers(settings, *described.containers) : Result<void>();
-      !settled)
-    return settled;
+  if (auto settled = call_hooks(&FeatureHooks::settle_target, settings, &described); !settled) return settled;
   if (auto settled = settle_link_faults(settings, system, are_faults_asked_for); !settled) return settled;
   if (auto settled = settle_actions(settings, system); !settled) return settled;
   for (const std::string& name : settings.list("nemesis")) {
@@ -204,18 +169,7 @@ Result<void> settle_described(Settings& settings, const Described& described) {
       return Error::bad_input(
           fmt::format("--nemesis {}: {} has no commands for this fault", name, system.file.string()), "add " + *lines);
   }
-  return {};
-}
-
-Result<void> check_size(const Settings& settings, const systems::Description& system) {
-  const std::uint64_t nodes = settings.number("nodes");
-  const bool is_listed = system.sizes.empty() || std::ranges::count(system.sizes, nodes) > 0;
-  if (settings.given("endpoints") || (is_listed && nodes >= system.least_nodes)) return {};
-  return Error::bad_input(is_listed
-                              ? fmt::format("--nodes {}: {} names n{}", nodes, system.file.string(), system.least_nodes)
-                              : fmt::format("--nodes {}: {} supports these cluster sizes: {}", nodes, system.name,
-                                            fmt::join(system.sizes, ", ")),
-                          "choose another number, or remove --nodes");
+  return check_size(settings, system);
 }
 
 bool is_on_links(const std::string& name) {

@@ -1,16 +1,16 @@
 // --system and --compose: what a description decides of a run's settings.
 #pragma once
 
-#include <faultline/live/containers.hpp>
 #include <faultline/systems/description.hpp>
 
 #include "adapters/options/settings.hpp"
+#include "adapters/run/run_config.hpp"
 
 namespace faultline::cli {
 
 struct Described {
   systems::Description system;
-  std::optional<live::containers::ContainerOptions> containers;  // if its nodes are
+  runner::Placement placement = {};
 };
 
 // Nothing for a built-in target. Bad input: the files are wrong, or do not say how nodes start.
@@ -18,8 +18,6 @@ Result<std::optional<Described>> described_by(const Settings& settings);
 // Its whole path, its parameters and defaults, the workload, the number of nodes. Bad input: options, workloads and faults
 // that it does not have.
 Result<void> settle_described(Settings& settings, const Described& described);
-// Bad input: the system cannot have that many nodes. A cluster that already runs has any number.
-Result<void> check_size(const Settings& settings, const systems::Description& system);
 // Whether the links between its nodes can be cut: the fault proxy does not stand between those of every system.
 bool can_cut_links(const Settings& settings, const systems::Description& system);
 // Why they cannot, unless the user has chosen the fault proxy.

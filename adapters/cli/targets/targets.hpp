@@ -20,13 +20,8 @@ const live::TargetRow& reached_as(const live::TargetRow& row);
 // Of --target; with --endpoints as it is reached.
 const live::TargetRow& target_row(const Settings& settings);
 
-// Fills in what depends on the target (its read path; of one server: one node, and no partitions unless asked for) and on the inventory (how
-// many nodes). Bad input: a read path, fsync policy or workload that the target does not have; an inventory that is wrong, or too small.
+// Fills in what depends on the target: its read path, and for one server, one node and no partitions unless asked for.
+// Bad input: a read path, fsync policy or workload that the target does not have.
 Result<void> settle_target(Settings& settings, const std::optional<Described>& described);
-// Their names, before anything is settled; empty: not known yet.
-Nodes known_nodes(const Settings& settings);
-
-// Without --target, the target is the one that the inventory has a table for.
-void choose_target_of_inventory(Settings& settings);
 
 }  // namespace faultline::cli

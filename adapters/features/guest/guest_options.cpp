@@ -45,6 +45,7 @@ Result<void> settle_deterministic(Settings& settings, runner::RunConfig& config)
   if (!schedule) return schedule.error();
   faults.prepared = std::exchange(faults.packages, runner::packages_of(schedule.value()));
   faults.schedule = std::move(schedule).value();
+  settings.set("schedule", runner::given_schedule_file);
   settings.set("prepare-for", join(faults.prepared, ","));
   settings.set("nemesis", join(faults.packages, ","));
   // The schedule now stands for these. A replay drops them, and its guest must get the same options.

@@ -3,6 +3,7 @@
 
 #include "adapters/options/settings.hpp"
 #include "adapters/run/run_config.hpp"
+#include "guest.hpp"
 
 namespace faultline::cli {
 

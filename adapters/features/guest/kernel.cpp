@@ -123,6 +123,7 @@ fs::path kernel_path() {
 }
 
 Result<void> build_kernel_once(Progress& console) {
+  ask_launcher_for_guest();
   if (auto can = can_be_deterministic(); !can) return can;
   const fs::path kernel = kernel_path(), directory = kernel.parent_path();
   std::error_code error;
@@ -153,6 +154,7 @@ Result<void> keep_kernel_in(const fs::path& run) {
 Result<void> use_kernel_of(const fs::path& run, const Value& versions, Progress& console) {
   const Value& digest = versions.get("kernel");
   if (!digest.is_string()) return {};
+  ask_launcher_for_guest();
   const bool is_of_this_recipe = versions.get("kernel recipe") == Value(kernel_recipe());
   const std::string needs = fmt::format("this run needs the guest kernel {} of another version of faultline",
                                         escape_controls(digest.as_text()));

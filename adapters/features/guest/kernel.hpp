@@ -8,9 +8,14 @@
 #include <faultline/result.hpp>
 #include <faultline/value.hpp>
 
+#include "adapters/platform/launcher.hpp"
 #include "adapters/platform/progress.hpp"
 
 namespace faultline::deterministic {
+
+// The launcher installs what the kernel's build needs. It also never chooses a partly optimised program for a guest,
+// since only the program that has recorded a run repeats it. The functions below that use a kernel call this first.
+inline void ask_launcher_for_guest() { ask_launcher_for("guest"); }
 
 // Whether this machine can run the guest, and has its kernel or can build it.
 Result<void> can_be_deterministic();

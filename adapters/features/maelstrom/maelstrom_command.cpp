@@ -1,5 +1,3 @@
-#include "maelstrom_command.hpp"
-
 #include <faultline/isolation.hpp>
 #include <faultline/text.hpp>
 
@@ -8,8 +6,10 @@
 #include <charconv>
 #include <fstream>
 
+#include "adapters/features/serve/feature.hpp"
 #include "adapters/live/message_log.hpp"
 #include "adapters/options/units.hpp"
+#include "feature.hpp"
 #include "options.hpp"
 
 namespace faultline::cli {

@@ -3,9 +3,10 @@
 #include <faultline/live/cluster_target.hpp>
 #include <faultline/text.hpp>
 
+#include "adapters/options/catalogue.hpp"
 #include "client.hpp"
 #include "connection.hpp"
-#include "row.hpp"
+#include "target.hpp"
 
 namespace faultline::redis {
 namespace {
@@ -51,7 +52,7 @@ std::unique_ptr<live::Target> make_target(live::TargetOptions options) {
   };
   options.needs = {};  // its client does not leave from an address of its own, and there are no links between nodes
   return live::make_cluster_target(
-      row.facts, std::move(options),
+      cli::redis_row.facts, std::move(options),
       {.node_spec = node_spec, .ready = ask_version, .leads = answers, .client = client, .describe = describe_server});
 }
 

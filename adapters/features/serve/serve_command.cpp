@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/cli/check/judge.hpp"
-#include "adapters/cli/commands.hpp"
+#include "feature.hpp"
 
 namespace faultline::cli {
 
@@ -54,5 +54,7 @@ int serve_command(const Settings& settings, Console& console) {
   server.value()->run([] { return interrupts() > 0; });
   return 0;
 }
+
+Feature serve_feature() { return {.name = "serve", .commands = {{"serve", serve_command}}}; }
 
 }  // namespace faultline::cli

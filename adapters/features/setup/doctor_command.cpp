@@ -5,31 +5,24 @@
 #include <faultline/live/local_cluster.hpp>
 #include <faultline/live/network.hpp>
 #include <faultline/live/programs.hpp>
-#include <faultline/live/remote.hpp>
-#include <faultline/systems/target.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
 
-#include "adapters/cli/commands.hpp"
-#include "adapters/cli/targets/targets.hpp"
-#include "adapters/features/deployment/described/left_data.hpp"
-#include "adapters/features/deployment/options/access.hpp"
+#include "adapters/cli/run/features.hpp"
 #include "adapters/features/guest/guest.hpp"
 #include "adapters/features/guest/kernel.hpp"
 #include "adapters/options/catalogue.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/system.hpp"
+#include "doctor.hpp"
+#include "feature.hpp"
 
 namespace faultline::cli {
 
 namespace {
-
-struct Ability {
-  std::string name, state, enables, remedy;  // state: ok, degraded, missing
-};
 
 // Those whose daemons come from elsewhere.
 std::vector<Ability> target_abilities() {
@@ -124,128 +117,40 @@ Ability ssh_ability() {
           found ? "-" : "apt install openssh-client"};
 }
 
-std::string table_of(const std::vector<Ability>& abilities) {
-  std::string text;
-  for (const Ability& a : abilities) text += fmt::format("{:<9} {:<11} {}  {}\n", a.state, a.name, a.enables, a.remedy);
-  return text;
-}
+}  // namespace
 
-nlohmann::ordered_json json_of(const std::vector<Ability>& abilities) {
+int print_abilities(const std::vector<Ability>& abilities, Console& console) {
+  std::string table;
   nlohmann::ordered_json list = nlohmann::ordered_json::array();
-  for (const Ability& a : abilities)
-    list.push_back({{"state", a.state}, {"name", a.name}, {"enables", a.enables}, {"remedy", a.remedy}});
-  return list;
-}
-
-// Each node by itself; reaching them also heals what dead runs left there.
-int examine_nodes(const Settings& settings, Console& console) {
-  auto inventory = live::remote::read_inventory(settings.text("inventory"));
-  if (!inventory) return fail(inventory.error(), console);
-  auto facts = std::ranges::find_if(target_facts, [&](const live::TargetFacts& one) {
-    return settings.given("target") ? one.name == settings.text("target")
-                                    : inventory.value().targets.contains(std::string(one.name));
-  });
-  if (facts == target_facts.end())
-    facts = std::ranges::find_if(target_facts, [](const live::TargetFacts& one) { return !one.package.empty(); });
-  const live::remote::RemoteOptions options{.inventory = std::move(inventory).value(),
-                                            .target = std::string(facts->name),
-                                            .program = std::string(facts->program)};
-  console.note(plan_of(options));
-  const auto report = examine(options);
-  for (const std::string& line : report.healed) console.note("left behind by a dead run: " + line);
-  std::vector<Ability> abilities;
-  bool all_reached = true;
-  for (const auto& [node, name, state, enables, remedy] : report.abilities) {
-    abilities.push_back({fmt::format("{}{}{}", node, node.empty() ? "" : " ", name), state, enables, remedy});
-    all_reached = all_reached && state != "missing";
+  for (const auto& [name, state, enables, remedy] : abilities) {
+    table += fmt::format("{:<9} {:<11} {}  {}\n", state, name, enables, remedy);
+    list.push_back({{"state", state}, {"name", name}, {"enables", enables}, {"remedy", remedy}});
   }
-  console.result(console.json()
-                     ? nlohmann::ordered_json{{"schema", 1}, {"abilities", json_of(abilities)}}.dump(2) + "\n"
-                     : table_of(abilities));
-  return all_reached ? 0 : 3;
+  console.result(console.json() ? nlohmann::ordered_json{{"schema", 1}, {"abilities", list}}.dump(2) + "\n" : table);
+  return std::ranges::count(abilities, "missing", &Ability::state) == 0 ? 0 : harness_exit;
 }
 
-// The scheme of its URLs says which system it is.
-Result<std::unique_ptr<live::RunningTarget>> running_cluster(Settings settings) {
-  const auto named = std::find_if(target_rows.begin(), target_rows.end(), [&](const live::TargetRow& row) {
-    return !row.facts.scheme.empty() && settings.text("endpoints").starts_with(row.facts.scheme);
-  });
-  const live::TargetRow& row = reached_as(named == target_rows.end() ? target_rows.front() : *named);
-  if (auto settled = settle_access(settings, row.facts); !settled) return settled.error();
-  return row.reach(endpoints_options(settings, row.facts));
-}
-
-// Whether a cluster that is already running lets us in, and serves; nothing is written.
-int examine_cluster(const Settings& settings, Console& console) {
-  const auto target = running_cluster(settings);
-  if (!target) return fail(target.error(), console);
-  if (auto up = target.value()->set_up(); !up) return fail(up.error(), console);
-  std::vector<Ability> abilities;
-  for (const auto& [what, text] : target.value()->describe())
-    if (what.starts_with("node ")) abilities.push_back({what.substr(5), "ok", text, "-"});
-  console.result(console.json()
-                     ? nlohmann::ordered_json{{"schema", 1}, {"abilities", json_of(abilities)}}.dump(2) + "\n"
-                     : table_of(abilities));
-  return 0;
-}
-
-// What killed runs left in a cluster that is not ours: keys.
-Result<std::string> heal_cluster(const Settings& settings) {
-  constexpr Duration pause = std::chrono::seconds(10);  // whoever is at work writes in that time, or has given up
-  const auto target = running_cluster(settings);
-  if (!target) return target.error();
-  const auto left = target.value()->remove_left_keys(pause);
-  if (!left) return left.error();
-  std::string text;
-  for (const std::string& line : left.value().removed) text += fmt::format("removed {}\n", line);
-  for (const std::string& folder : left.value().in_use) text += fmt::format("left alone: {} is in use\n", folder);
-  return text;
-}
-
-// What runs of described systems have recorded, and not removed.
-Result<live::HealedLeftovers> heal_described_clusters(Settings settings) {
-  if (auto settled = settle_access(settings, systems::row.facts); !settled) return settled.error();
-  return systems::heal_left_data(endpoints_options(settings, systems::row.facts));
-}
-
-int heal(const Settings& settings, Console& console) {
-  const auto data = heal_described_clusters(settings);
-  if (!data && settings.is_described()) return fail(data.error(), console);
-  const live::HealedLeftovers described = data ? data.value() : live::HealedLeftovers();
-  const bool is_described = settings.is_described() || !described.done.empty() || !described.remaining.empty();
-  const auto keys = settings.given("endpoints") && !is_described ? heal_cluster(settings) : Result<std::string>("");
-  if (!keys) return fail(keys.error(), console);
-  auto healed = live::heal_leftovers(live::remote::heal_node);
+int print_healed(const Result<live::HealedLeftovers>& healed, Console& console) {
   if (!healed) return fail(healed.error(), console);
-  std::ranges::copy(described.done, std::back_inserter(healed.value().done));
-  std::ranges::copy(described.remaining, std::back_inserter(healed.value().remaining));
-  std::string text = keys.value();
+  std::string text;
   for (const std::string& line : healed.value().done) text += line + "\n";
   for (const std::string& line : healed.value().remaining) text += "remains: " + line + "\n";
   console.result(text.empty() ? "nothing was left behind\n" : text);
-  return healed.value().remaining.empty() ? 0 : 3;
+  return healed.value().remaining.empty() ? 0 : harness_exit;
 }
 
-}  // namespace
-
 int doctor_command(const Settings& settings, Console& console) {
+  if (auto present = require_features(settings); !present) return fail(present.error(), console);
   if (settings.is_described() && !settings.flag("heal")) return doctor_system(settings, console);
   if (settings.given("compose") || settings.flag("check-client"))
     return fail(Error::bad_input("--compose and --check-client require a description", "name it with --system"),
                 console);
-  if (settings.flag("heal")) return heal(settings, console);
-  if (settings.given("endpoints")) return examine_cluster(settings, console);
-  if (settings.given("inventory")) return examine_nodes(settings, console);
+  if (settings.flag("heal")) return print_healed(live::heal_leftovers(), console);
   std::vector<Ability> abilities = target_abilities();
   abilities.insert(abilities.end(), {namespaces_ability(), nfqueue_ability(), netem_ability(), proxy_ability(),
                                      clocks_ability(), disks_ability(), images_ability(), ssh_ability(),
                                      guest_ability(), state_ability(), memory_ability()});
-  const bool can_run =
-      std::none_of(abilities.begin(), abilities.end(), [](const Ability& a) { return a.state == "missing"; });
-  console.result(console.json()
-                     ? nlohmann::ordered_json{{"schema", 1}, {"abilities", json_of(abilities)}}.dump(2) + "\n"
-                     : table_of(abilities));
-  return can_run ? 0 : 3;
+  return print_abilities(abilities, console);
 }
 
 }  // namespace faultline::cli

@@ -8,12 +8,9 @@
 
 #include <thread>
 
-#include "adapters/cli/commands.hpp"
 #include "adapters/cli/run/configure.hpp"
+#include "adapters/cli/run/features.hpp"
 #include "adapters/cli/targets/described.hpp"
-#include "adapters/features/deployment/options/inventory.hpp"
-#include "adapters/features/suite/commands/doctor_messages.hpp"
-#include "adapters/features/suite/playing/message_reading.hpp"
 #include "adapters/live/secrets/secret_search.hpp"
 #include "adapters/options/choices.hpp"
 #include "adapters/options/units.hpp"
@@ -21,6 +18,8 @@
 #include "adapters/run/model_program/process.hpp"
 #include "adapters/run/refusals.hpp"
 #include "adapters/run/targets.hpp"
+#include "doctor.hpp"
+#include "feature.hpp"
 #include "suite_hint.hpp"
 #include "workloads/proposed.hpp"
 
@@ -55,7 +54,7 @@ Result<void> with_started(const runner::RunConfig& run, const std::filesystem::p
                           const std::function<void(live::Target&)>& work) {
   const auto target = runner::make_target(run, logs);
   if (!target) return target.error();
-  if (run.system.is_running()) console.note("doctor creates " + target.value()->describe().at("creates"));
+  if (!run.system.placement.is_supervised) console.note("doctor creates " + target.value()->describe().at("creates"));
   Result<void> up;
   std::jthread([&] {
     up = runner::set_up_unless_interrupted(*target.value(), run.system);
@@ -69,7 +68,7 @@ Result<void> with_started(const runner::RunConfig& run, const std::filesystem::p
 // Whether a power loss can be played shows only with daemons whose disks are supervised from their start.
 void try_power(const Settings& doctor, const std::filesystem::path& logs, Examination& exam, Console& console) {
   const auto run = as_run(doctor, "power", console);
-  if (!run || run.value().system.containers || !runner::refuse_impossible(run.value())) return;
+  if (!run || !run.value().system.placement.can_supervise_disks || !runner::refuse_impossible(run.value())) return;
   std::optional<Finding> failed;
   bool has_unseen_writes = false;
   const auto try_it = [&](live::Target& target) {
@@ -82,7 +81,7 @@ void try_power(const Settings& doctor, const std::filesystem::path& logs, Examin
   if (!failed) return;
   exam.failed_trials["slow-sync"] = {Finding::State::degraded, "slow-sync", "it needs supervised power losses", {}};
   exam.failed_trials["power"] = *failed;
-  if (!has_unseen_writes || run.value().system.remote) return;
+  if (!has_unseen_writes || !run.value().system.placement.is_this_machine) return;
   // A run then changes to disk images by itself.
   if (const auto images = live::disk_images_work(); !images) {
     exam.failed_trials["power"].remedy =
@@ -122,13 +121,15 @@ void try_upgrade(const Settings& doctor, const std::filesystem::path& logs, Exam
 
 // Only a cluster whose traffic passes the gate from its start shows its messages.
 void try_messages(runner::RunConfig run, const std::filesystem::path& logs, Examination& exam, Console& console) {
+  const auto* const reader = find_port<MessagePort>();
+  if (reader == nullptr) return;
   run.check.reads_messages = true;
   const systems::Description& system = *run.system.description;
   if (run.system.nodes < 2 || system.node.is_leaderless || !system.messages.is_read || !runner::check_mechanisms(run))
     return;
   const auto up = with_started(run, logs, console, [&](live::Target& target) {
-    const std::vector<Finding> findings = examine_messages(target);
-    exam.reads_messages = runner::reader_of(target)->summary().messages > 0;
+    const auto [findings, has_read_any] = reader->examine_messages(target);
+    exam.reads_messages = has_read_any;
     std::ranges::copy(findings, std::back_inserter(exam.findings));
   });
   const bool is_described = !system.messages.protos.empty() || !system.messages.decoder.empty();
@@ -221,7 +222,7 @@ Examination examine_started(const Settings& doctor, const runner::RunConfig& run
 }
 
 std::string next_step(const Settings& doctor, const runner::SystemConfig& system, const Examination& exam) {
-  if (!exam.has_broken_nodes || is_wrong(exam.findings) || system.remote || system.containers) return {};
+  if (!exam.has_broken_nodes || is_wrong(exam.findings) || !system.placement.is_default()) return {};
   const char* const option = doctor.given("system") ? "system" : "target";
   std::string options = fmt::format("--{} {}", option, shell_word(doctor.text(option)));
   for (const auto& [name, value] : doctor.parameters())
@@ -252,7 +253,7 @@ void print_findings(const std::vector<Finding>& findings, const std::string& foo
 int doctor_system(const Settings& settings, Console& console) {
   const auto run = as_run(settings, "none", console);
   if (!run) return fail(run.error(), console);
-  if (auto agreed = agree_to_inventory(run.value(), settings.flag("yes"), console); !agreed)
+  if (auto agreed = confirm_run(run.value(), settings.flag("yes"), console); !agreed)
     return fail(agreed.error(), console);
   const auto logs = std::filesystem::temp_directory_path() / ("faultline-doctor-" + live::fresh_run_id());
   if (auto possible = runner::refuse_impossible(run.value()); !possible) return fail(possible.error(), console);

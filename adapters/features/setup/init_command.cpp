@@ -7,11 +7,11 @@
 
 #include <algorithm>
 
-#include "adapters/cli/commands.hpp"
 #include "adapters/options/shipped.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
+#include "feature.hpp"
 #include "suite_hint.hpp"
 
 namespace faultline::cli {

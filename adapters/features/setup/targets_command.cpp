@@ -5,10 +5,10 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
-#include "adapters/cli/commands.hpp"
 #include "adapters/options/catalogue.hpp"
 #include "adapters/options/shipped.hpp"
 #include "adapters/options/units.hpp"
+#include "feature.hpp"
 
 namespace faultline::cli {
 namespace {

@@ -214,7 +214,7 @@ class Healer {
 
   void heal_node(const Claims::Node& node) {
     const std::string what = "what was left on node " + node.name;
-    if (!heal_node_) return failed(what + " was not inspected");
+    if (!heal_node_) return failed(what + " was not inspected; `faultline doctor --heal` does that");
     const auto healed = heal_node_(claims_.run_id, node.name, node.connection);
     if (!healed) return failed("cannot heal " + what + ": " + healed.error().to_string());
     for (const std::string& line : healed.value())

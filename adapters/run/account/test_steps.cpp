@@ -8,8 +8,8 @@
 
 #include "history/faults/leaders.hpp"
 #include "nemesis/episode_records.hpp"
+#include "nemesis/episode_words.hpp"
 #include "nemesis/fields.hpp"
-#include "nemesis/suite/scripts/catalogue.hpp"
 #include "reports/stored/test_steps.hpp"
 
 namespace faultline::runner {
@@ -68,9 +68,9 @@ std::optional<PlayedTest> last_test_before(const History& history, Instant end) 
                     {"No test was written for this story. A schedule plays it as this episode:", to_text(episode)}};
     return played;
   }
-  const suite::Test& test = *suite::find_test(episode.test).value();
+  const composed::TestWords test = composed::words_of_test(episode);
   const std::string rule = fmt::format("The test {}:{} is about this rule: {} ({}). The cause may be another.",
-                                       test.name, episode.variant, test.title, test.source);
+                                       episode.test, episode.variant, test.title, test.source);
   played.about = {"The test", {rule, std::string(test.advice)}};
   const auto is_final_restart = [&](const FaultRecord& fault) {
     const Instant time = fault.start.invoked_at;
@@ -78,15 +78,14 @@ std::optional<PlayedTest> last_test_before(const History& history, Instant end) 
   };
   const bool has_only_failed_restart = episode.restart != ComposedEpisode::Restart::absent &&
                                        std::ranges::any_of(fault_records(history), is_final_restart);
-  if (episode.variant.ends_with(suite::control_word) ||
-      records.back().phase_at(end) == composed::TestPhase::preparation)
+  if (test.is_control || records.back().phase_at(end) == composed::TestPhase::preparation)
     played.about.lines = {
-        fmt::format("The test {}:{} had not taken its decisive step, so the harm is not about its rule.", test.name,
+        fmt::format("The test {}:{} had not taken its decisive step, so the harm is not about its rule.", episode.test,
                     episode.variant)};
   if (has_only_failed_restart) {
     const char* event = episode.restart == ComposedEpisode::Restart::power ? "lost power" : "were killed";
     played.about.lines = {fmt::format("The test {}:{} passed its own audit, and the harm showed after all nodes {}.",
-                                      test.name, episode.variant, event),
+                                      episode.test, episode.variant, event),
                           "Look at what a node stores and syncs, and at what it restores when it starts."};
   }
   return played;

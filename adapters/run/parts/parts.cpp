@@ -1,9 +1,6 @@
 #include "parts.hpp"
 
-#include "adapters/features/deployment/run/deployment_run.hpp"
-#include "adapters/features/maelstrom/figures.hpp"
-#include "adapters/features/suite/playing/message_reading.hpp"
-#include "adapters/features/suite/playing/playing.hpp"
+#include "extension.hpp"
 
 namespace faultline::runner {
 namespace {
@@ -17,13 +14,6 @@ struct FinalCheck final : RunPart {
 
   std::function<std::vector<SystemEvent>(const History&)> check;
 };
-
-std::unique_ptr<RunPart> require_availability(const LiveRun& run, double share) {
-  return check_at_end([&run, share](const History& history) {
-    const auto lack = run.lost || interrupts() > 0 ? std::nullopt : maelstrom::lack_of_availability(history, share);
-    return lack ? std::vector{*lack} : std::vector<SystemEvent>();
-  });
-}
 
 }  // namespace
 
@@ -40,18 +30,13 @@ RunParts parts_of(LiveRun& run) {
   parts.push_back(show_progress(run));
   if (config.check.is_online) parts.push_back(check_online(run));
   parts.push_back(watch_nodes(run));
-  parts.push_back(read_messages(run));
   if (system.row->check_replies != nullptr && !config.mvcc) {
     parts.push_back(
         check_at_end([&system](const History& history) { return system.row->check_replies(history, system.reads); }));
   }
-  if (system.maelstrom && system.maelstrom->availability)
-    parts.push_back(require_availability(run, *system.maelstrom->availability));
-  parts.push_back(std::make_unique<DeploymentRun>(run));
+  for (const auto& extension : config.extensions) extension->add_parts(run, parts);
   // Its verdict on the last waits takes account of all the findings above.
   parts.push_back(watch_service(run));
-  if (!config.faults.marks.empty()) parts.push_back(read_marks(config.faults.marks));
-  if (config.faults.has_episodes()) parts.push_back(play_episodes(run));
   return parts;
 }
 

@@ -16,8 +16,6 @@ std::unique_ptr<RunPart> check_online(LiveRun& run);
 std::unique_ptr<RunPart> watch_nodes(LiveRun& run);
 // Records each wait for the cluster to serve, and whether it kept its limit.
 std::unique_ptr<RunPart> watch_service(LiveRun& run);
-// Records the user's own faults, which are lines that are appended to that file while the run goes on.
-std::unique_ptr<RunPart> read_marks(std::filesystem::path file);
 // Records the findings of a function of the whole history.
 std::unique_ptr<RunPart> check_at_end(std::function<std::vector<SystemEvent>(const History&)> check);
 

@@ -12,7 +12,7 @@
 #include <set>
 #include <span>
 
-#include "adapters/features/suite/playing/episode_goals.hpp"
+#include "extension.hpp"
 #include "history/base/phrases.hpp"
 #include "nemesis/unknown_request.hpp"
 #include "schedule_file.hpp"
@@ -142,18 +142,6 @@ std::string never_injected(bool has_trigger, const FaultAttempts& made) {
   return "was never injected: " + (made.blockage.empty() ? usual : made.blockage);
 }
 
-// Each fault of the group was injected, and none had an effect.
-void explain_idle_group(TestGoal& goal, const RunConfig& config) {
-  const bool is_in_place = config.deployment.hosts.has_value();
-  if (goal.name == "partition" && (is_in_place || config.system.remote))
-    goal.reason = "it dropped no packet; if the peers use other addresses or ports, name those in the inventory";
-  // No other clock can be stepped in place, and a system is free to ignore this one.
-  if (goal.name == "clock" && is_in_place && !config.faults.schedule) {
-    goal.reason = "no member read its wall clock while it was skewed";
-    goal.need = TestGoal::Need::noted;
-  }
-}
-
 std::vector<TestGoal> goals_of_group(const std::string& group, const RunConfig& config, const FaultAttempts& made) {
   const FaultConfig& faults = config.faults;
   Attempts attempts;
@@ -171,8 +159,9 @@ std::vector<TestGoal> goals_of_group(const std::string& group, const RunConfig& 
   if (faults.required != RequiredFaults::none && (is_beyond_chance || goal.is_met()))
     goal.need = TestGoal::Need::required;
   const auto was_measured = [](const FaultAttempt* one) { return was_injected(one) && !is_unmeasured(one->fault); };
-  if (goal.count == 0 && !attempts.empty() && std::ranges::all_of(attempts, was_measured))
-    explain_idle_group(goal, config);
+  if (goal.count == 0 && !attempts.empty() && std::ranges::all_of(attempts, was_measured)) {
+    for (const auto& extension : config.extensions) extension->explain_idle_group(config, goal);
+  }
   std::vector<TestGoal> goals = goals_within_group(group, attempts);
   goals.insert(goals.begin(), std::move(goal));
   return goals;
@@ -330,7 +319,7 @@ std::vector<TestGoal> gaps_of_clock_faults(const FaultAttempts& made) {
 // A process that reads a skewed wall clock need not time anything by it. Like others, this goal is also listed if it is met.
 std::optional<TestGoal> goal_of_monotonic_clock(const RunConfig& config, const FaultAttempts& made) {
   const std::string_view note = config.system.row->wall_clock_note;
-  if (note.empty() && !config.deployment.hosts) return std::nullopt;
+  if (note.empty() && config.faults.injected_by != InjectedBy::part) return std::nullopt;
   TestGoal goal{.area = TestGoal::Area::fault, .name = "the monotonic clock"};
   for (const FaultAttempt& attempt : made.all) {
     if (attempt.fault.kind != FaultKind::clock || !attempt.took_effect()) continue;
@@ -380,7 +369,7 @@ FaultEvidence fault_evidence(const RunConfig& config, const History& history, co
   for (const std::string& group : faults.packages)
     std::ranges::move(goals_of_group(group, config, made), std::back_inserter(evidence.goals));
   if (faults.schedule && !faults.schedule->decisions.empty()) evidence.goals.push_back(goal_of_schedule(faults, made));
-  std::ranges::move(episode_goals(config, history), std::back_inserter(evidence.goals));
+  for (const auto& extension : config.extensions) extension->add_fault_goals(config, history, evidence.goals);
   std::ranges::move(gaps_of_clock_faults(made), std::back_inserter(evidence.goals));
   if (const auto clock = goal_of_monotonic_clock(config, made)) evidence.goals.push_back(*clock);
   if (const auto actions = goal_of_scheduled_actions(faults, made)) evidence.goals.push_back(*actions);

@@ -2,7 +2,6 @@
 
 #include <faultline/analyses.hpp>
 #include <faultline/system_event.hpp>
-#include <faultline/systems/target.hpp>
 
 #include <fmt/format.h>
 
@@ -34,7 +33,7 @@ std::string why_recovery_is_unknown(const History& history, const ProbeRecord& r
 }
 
 bool has_status_probe(const SystemConfig& system) {
-  if (system.is_running() || system.maelstrom) return false;
+  if (!system.placement.is_supervised || system.row->facts.infers_status) return false;
   return system.description ? system.description->node.status.has_value() : !system.row->facts.is_one_server;
 }
 
@@ -52,9 +51,9 @@ std::optional<TestGoal> goal_of_redirects(const History& history) {
 // A failover that is not promised is never tested. One that took long gets a line all the same.
 std::optional<TestGoal> goal_of_failover(const RunConfig& config, const History& history) {
   const SystemConfig& system = config.system;
-  if (config.faults.packages.empty() || system.nodes < 3 || !service::blindness_under(config.workload).empty())
+  if (config.faults.packages.empty() || !system.expects_failover() ||
+      !service::blindness_under(config.workload).empty())
     return std::nullopt;
-  if (system.maelstrom && !system.failover_limit) return std::nullopt;
   TestGoal goal{
       .area = TestGoal::Area::analysis, .name = "failover", .need = TestGoal::Need::listed, .check = "failover"};
   for (const SystemEvent& wait : system_events(history, SystemEvent::Kind::expectation)) {
@@ -97,6 +96,7 @@ std::vector<TestGoal> goals_turned_off_by_flags(const RunConfig& config) {
 std::vector<TestGoal> probe_goals(const RunConfig& config, const History& history, const ProbeRecord& record) {
   using enum TestGoal::Area;
   const SystemConfig& system = config.system;
+  const bool is_supervised = system.placement.is_supervised;
   const std::vector<SystemEvent> samples = system_events(history, SystemEvent::Kind::status);
   const std::string unrecovered = why_recovery_is_unknown(history, record);
   std::vector<TestGoal> goals{goal_with_count(probe, "recovery", unrecovered.empty() ? 1 : 0, unrecovered, "recovery")};
@@ -107,14 +107,14 @@ std::vector<TestGoal> probe_goals(const RunConfig& config, const History& histor
                                     record.why_unchecked("too few members were sound and answered at the end"),
                                     "replicas"));
   }
-  if (system.description && !system.description->checks.empty() && !system.is_running()) {
+  if (system.description && !system.description->checks.empty() && is_supervised) {
     const std::size_t checks = record.has_checked_final_state ? system.description->checks.size() : 0;
     goals.push_back(goal_with_count(probe, "check commands", checks,
                                     record.why_unchecked("the cluster had not recovered"), "assertions"));
   }
   if (const auto redirects = system.description ? goal_of_redirects(history) : std::nullopt)
     goals.push_back(*redirects);
-  if (!system.is_running() && config.concurrency < system.nodes)
+  if (is_supervised && config.concurrency < system.nodes)
     goals.push_back(goal_with_count(probe, "final reads through every node", 0, "there are fewer clients than nodes"));
   std::ranges::copy(record.of_deployment, std::back_inserter(goals));
   if (const auto failover = goal_of_failover(config, history)) goals.push_back(*failover);
@@ -127,13 +127,13 @@ std::vector<TestGoal> probe_goals(const RunConfig& config, const History& histor
             goal_with_count(analysis, "durability", record.has_probed_recovery ? 1 : 0, unrecovered, "durability"));
         break;
       case Analysis::nodes:
-        if (config.deployment.hosts) break;  // Its rows say which members were watched.
-        goals.push_back(goal_with_count(analysis, "exits and logs", system.is_running() ? 0 : system.nodes,
+        if (config.faults.injected_by == InjectedBy::part) break;  // Its rows say which members were watched.
+        goals.push_back(goal_with_count(analysis, "exits and logs", is_supervised ? system.nodes : 0,
                                         "faultline did not start these nodes"));
         goals.back().need = TestGoal::Need::listed;
         break;
       case Analysis::raft: {
-        if (system.maelstrom) break;  // Its status is only inferred.
+        if (system.row->facts.infers_status) break;
         const auto has_term = [](const SystemEvent& sample) { return sample.status.term.has_value(); };
         const auto with_term = static_cast<std::uint64_t>(std::ranges::count_if(samples, has_term));
         goals.push_back(goal_with_count(analysis, "Raft invariants", with_term, "no status sample has a term"));

@@ -3,12 +3,12 @@
 #include <faultline/effects.hpp>
 #include <faultline/workload.hpp>
 
+#include <faultline/systems/record.hpp>
 #include <fstream>
 
-#include "adapters/features/deployment/described/left_data.hpp"
-#include "adapters/features/maelstrom/figures.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/system.hpp"
+#include "extension.hpp"
 #include "history/base/phrases.hpp"
 #include "node_logs.hpp"
 #include "sampling.hpp"
@@ -17,7 +17,7 @@ namespace faultline::runner {
 namespace {
 
 std::span<const live::LogCounter> log_counters_of(const RunConfig& config) {
-  if (config.workload.objects != Objects::revisions || config.system.is_running()) return {};
+  if (config.workload.objects != Objects::revisions || !config.system.placement.is_supervised) return {};
   return config.system.row->counters;
 }
 
@@ -48,7 +48,8 @@ std::string bundled_program(const SystemConfig& system) {
   std::vector<std::string> programs{system.binary};
   if (system.binary.empty()) {
     const std::string name(system.row->facts.program);
-    programs.front() = system.remote ? name : name + " of Faultline " + tool_versions().at("version");
+    programs.front() =
+        system.placement.is_this_machine ? name + " of Faultline " + tool_versions().at("version") : name;
   }
   programs.insert(programs.end(), system.upgrades.begin(), system.upgrades.end());
   return join(programs, ", then ");
@@ -79,14 +80,14 @@ RunInfo run_info(const std::filesystem::path& directory, const RunConfig& config
                .workload = std::string(config.workload.name),
                .nemesis = config.faults.packages,
                .seed = config.seed,
-               .nodes = config.system.is_running() ? config.system.access.urls.size() : config.system.nodes,
+               .nodes = config.system.endpoint_count(),
                .concurrency = config.concurrency,
                .leader_changes = leader_changes(history),
                .versions = versions,
                .repeat = command_on("run", directory / "run.toml"),
                .remarks = remarks,
                .is_described = config.system.is_described,
-               .was_running = config.system.is_running()};
+               .was_running = !config.system.placement.is_supervised};
   if (config.system.access.follows_members)
     info.nodes = static_cast<std::size_t>(
         std::ranges::count_if(versions, [](const auto& fact) { return fact.first.starts_with("node "); }));
@@ -95,10 +96,7 @@ RunInfo run_info(const std::filesystem::path& directory, const RunConfig& config
   info.max_clock_drift = clock_promise_of(config.system).max_drift;
   info.remarks.left_behind.clear();
   std::getline(std::ifstream(directory / systems::left_data_file), info.remarks.left_behind);
-  if (config.system.maelstrom && config.workload.objects == Objects::sets) {
-    const std::vector<Duration> latencies = maelstrom::stable_latencies(history);
-    if (!latencies.empty()) info.remarks.stable_latencies = maelstrom::quantiles_text(latencies);
-  }
+  for (const auto& extension : config.extensions) extension->add_to_info(config, history, info);
   info.logs = node_logs(directory, history);
   for (const live::LogCounter& counter : log_counters_of(config)) {
     if (const auto count = count_lines(directory, counter, info.nodes))

@@ -11,6 +11,7 @@
 #include "nemesis/episode_records.hpp"
 #include "reports/causes/broken_rules.hpp"
 #include "run_figures.hpp"
+#include "workloads/maelstrom/workloads.hpp"
 #include "workloads/proposed.hpp"
 #include "workloads/service/requests.hpp"
 
@@ -25,7 +26,7 @@ Property stated(const char* id, const char* unit, std::string lack) {
 }
 
 std::string blindness_of(const RunConfig& config) {
-  if ((config.system.is_running() && !config.deployment.hosts) || !config.faults.marks.empty())
+  if (config.faults.injected_by == InjectedBy::outsider || !config.faults.marks.empty())
     return "faultline does not know which faults are in force";
   return service::blindness_under(config.workload);
 }
@@ -74,22 +75,22 @@ std::vector<Property> stated_properties(const RunConfig& config, const ProbeReco
   const bool has_data = objects == Objects::values || objects == Objects::sets || objects == Objects::transactions;
   if (has_data && !is_proposed(config.workload))
     list.push_back(stated("durability", "key", "no written key was read at the end"));
-  const bool may_fail_over = system.nodes >= 3 && (!system.maelstrom || system.failover_limit);
-  if ((!system.is_running() || config.deployment.hosts) && may_fail_over) list.push_back(stated_failover(config));
-  if (const auto limit = config.deployment.max_outage) {
+  if (config.faults.injected_by != InjectedBy::outsider && system.expects_failover())
+    list.push_back(stated_failover(config));
+  if (const auto limit = system.outage_limit) {
     list.push_back(stated("outage", "", "no write was sent"));
     list.back().claim = "No outage is longer than " + to_text(*limit);
     list.back().is_required = true;
   }
   list.push_back(stated("recovery", "time", record.why_unchecked("the recovery check at the end did not succeed")));
   list.back().claim = "A healed cluster serves within " + to_text(system.recovery_limit);
-  if (config.deployment.hosts) list.push_back(stated("faults", "fault", ""));
-  if (system.is_running()) return list;
-  list.push_back(stated("crashes", "node", ""));
-  if (system.nodes > 1 && !system.maelstrom)
-    std::ranges::move(stated_by_status(system, record), std::back_inserter(list));
-  if (system.description && !system.description->checks.empty())
-    list.push_back(stated("assertions", "command", record.why_unchecked("the cluster had not recovered")));
+  if (system.placement.is_supervised) {
+    list.push_back(stated("crashes", "node", ""));
+    if (system.nodes > 1 && !system.row->facts.infers_status)
+      std::ranges::move(stated_by_status(system, record), std::back_inserter(list));
+    if (system.description && !system.description->checks.empty())
+      list.push_back(stated("assertions", "command", record.why_unchecked("the cluster had not recovered")));
+  }
   if (config.faults.has_episodes())
     list.push_back(
         stated("episodes", "test or fault sequence", "none came to its end before a finding or the time limit"));
@@ -203,10 +204,10 @@ service::WatchOptions watch_options(const RunConfig& config, std::vector<NodeNam
   const bool has_probed_positions = !described || (status && status->log.empty() && described->node.shows_position());
   return {.nodes = std::move(nodes),
           .workers = config.concurrency,
-          .limits = {system.recovery_limit, system.failover_limit, config.deployment.max_outage},
+          .limits = {system.recovery_limit, system.failover_limit, system.outage_limit},
           .before = before_faults,
           .blindness = blindness_of(config),
-          .has_exact_positions = !system.maelstrom && has_probed_positions};
+          .has_exact_positions = !system.row->facts.infers_status && has_probed_positions};
 }
 
 void show_nodes(service::ServiceWatch& watch, const std::vector<NodeView>& views, Instant now) {
@@ -230,9 +231,10 @@ std::vector<Property> run_properties(const RunConfig& config, const History& his
     add_observations(property, config, history, record);
     if (!is_inapplicable(property, config.system)) list.push_back(std::move(property));
   }
-  // Many of Maelstrom's nodes are no Raft.
+  // Nodes that need no leader are often no Raft.
   const auto messages = message_summary(history);
-  if (messages && (messages->messages > 0 || !config.system.maelstrom || config.check.reads_messages)) {
+  if (messages &&
+      (messages->messages > 0 || !config.system.row->facts.may_lack_leader || config.check.reads_messages)) {
     list.push_back(reports::message_property(*messages, rule_violations(history)));
     list.back().is_required = config.check.reads_messages && (messages->checks.empty() || !messages->problem.empty());
   }

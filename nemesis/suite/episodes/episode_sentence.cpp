@@ -1,4 +1,4 @@
-#include "episode_sentence.hpp"
+#include "nemesis/episode_words.hpp"
 
 #include <fmt/format.h>
 
@@ -124,6 +124,11 @@ std::string episode_sentence(const ComposedEpisode& episode) {
                       phrase_for<ComposedEpisode::Preload::rollover>(episode.preload, "", "large files")},
                      " and ");
   return circumstances.empty() ? steps : fmt::format("{} (with {})", steps, circumstances);
+}
+
+TestWords words_of_test(const ComposedEpisode& episode) {
+  const suite::Test& test = *suite::find_test(episode.test).value();
+  return {test.title, test.source, test.advice, episode.variant.ends_with(suite::control_word)};
 }
 
 }  // namespace faultline::composed

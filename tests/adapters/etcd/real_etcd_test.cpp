@@ -7,6 +7,8 @@
 
 #include <faultline/live/network.hpp>
 
+#include "adapters/features/deployment/running_targets.hpp"
+
 namespace faultline::etcd {
 namespace {
 

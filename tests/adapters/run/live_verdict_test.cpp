@@ -136,7 +136,8 @@ Property durability_after(const std::vector<int>& results) {
   };
   for (const int key : {0, 1}) perform("write", key, 1);
   for (int key = 0; const int result : results) perform("read", key++, result);
-  const RunConfig config{.workload = find_workload("register").value()};
+  const live::TargetRow row{};
+  const RunConfig config{.system = {.row = &row}, .workload = find_workload("register").value()};
   ReportInput input{.history = &history, .verdict = check(history, config.workload.model, {}).value()};
   input.properties = run_properties(config, history, {});
   const std::vector<Property> list = read_properties(render_verdict_json(input));

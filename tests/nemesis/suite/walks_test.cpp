@@ -1,5 +1,5 @@
 // Walks as episodes. tests/subjects/walks_test.py plays them on real servers.
-#include "nemesis/suite/episodes/episode_sentence.hpp"
+#include "nemesis/episode_words.hpp"
 #include "nemesis/suite/walks/walk_sampler.hpp"
 #include "toy_cluster.hpp"
 

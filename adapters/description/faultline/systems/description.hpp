@@ -18,6 +18,9 @@
 
 namespace faultline::systems {
 
+// A completion has this field if its request was redirected to a URL without a path, and kept its own.
+inline constexpr const char* pathless_location_field = "pathless_location";
+
 using Command = std::vector<std::string>;  // argv; empty: there is none
 using Texts = std::map<std::string, std::string>;
 

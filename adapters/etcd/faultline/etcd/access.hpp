@@ -5,11 +5,11 @@
 #pragma once
 
 #include <atomic>
+#include <faultline/live/access.hpp>
 #include <memory>
 #include <string>
 #include <utility>
 
-#include "adapters/features/deployment/members/running_target.hpp"
 #include "adapters/live/http/server.hpp"
 
 namespace faultline::etcd {

@@ -5,7 +5,6 @@
 #include <faultline/live/cluster_target.hpp>
 
 #include "adapters/etcd/row.hpp"
-#include "adapters/features/deployment/members/running_target.hpp"
 
 namespace faultline::etcd {
 

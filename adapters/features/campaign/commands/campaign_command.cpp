@@ -14,15 +14,15 @@
 #include <set>
 
 #include "adapters/cli/check/judge.hpp"
-#include "adapters/cli/commands.hpp"
+#include "adapters/cli/run/features.hpp"
 #include "adapters/features/campaign/engine.hpp"
+#include "adapters/features/campaign/feature.hpp"
 #include "adapters/features/campaign/pages.hpp"
-#include "adapters/features/deployment/options/deployment_options.hpp"
 #include "adapters/features/guest/kernel.hpp"
-#include "adapters/features/suite/commands/hunt_command.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
+#include "deployment_port.hpp"
 #include "preparation.hpp"
 #include "print.hpp"
 #include "tested_commit.hpp"
@@ -85,7 +85,8 @@ class CampaignVerb {
  public:
   CampaignVerb(const Settings& settings, Console& console) : settings_(settings), console_(console) {}
 
-  int go() {
+  int go(const Hunter& hunt) {
+    if (settings_.flag("deterministic")) deterministic::ask_launcher_for_guest();
     const std::string& file = settings_.arguments()[0];
     auto toml = read_file(file);
     if (!toml)
@@ -105,7 +106,7 @@ class CampaignVerb {
     }
     if (matrix_.hunt && !matrix_.hunt->regressions.empty())
       matrix_.hunt->regressions = beside(file, matrix_.hunt->regressions);
-    if (matrix_.hunt) return hunt(std::move(matrix_), toml.value(), settings_, console_);
+    if (matrix_.hunt) return hunt(std::move(matrix_), toml.value());
     auto shard = shard_in(settings_);
     if (!shard) return fail(shard.error(), console_);
     shard_ = std::move(shard).value();
@@ -154,12 +155,14 @@ class CampaignVerb {
     const bool says_yes = std::ranges::all_of(matrix_.runs, [&](const RunSpec& run) {
       return !strikes(run) || (run.options.contains("yes") && run.options.at("yes") == "true");
     });
+    const auto* const deployments = find_port<DeploymentPort>();
     std::set<std::string> plans;
     for (const runner::RunConfig& config : configs) {
-      if (!config.deployment.acts() || !plans.insert(deployment_plan(config)).second) continue;
+      const std::string plan = deployments == nullptr ? "" : deployments->plan(config);
+      if (plan.empty() || !plans.insert(plan).second) continue;
       if (settings_.flag("dry-run")) {
-        console_.note(deployment_plan(config));
-      } else if (auto agreed = agree_to_deployment(config, says_yes, console_); !agreed) {
+        console_.note(plan);
+      } else if (auto agreed = confirm_run(config, says_yes, console_); !agreed) {
         return Error::bad_input(agreed.error().message, "confirm with `yes = true` in the target, or FAULTLINE_YES=1");
       }
     }
@@ -300,6 +303,8 @@ class CampaignVerb {
 
 }  // namespace
 
-int campaign_command(const Settings& settings, Console& console) { return CampaignVerb(settings, console).go(); }
+int campaign_command(const Settings& settings, Console& console, const Hunter& hunt) {
+  return CampaignVerb(settings, console).go(hunt);
+}
 
 }  // namespace faultline::cli

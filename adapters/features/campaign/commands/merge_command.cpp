@@ -7,15 +7,13 @@
 #include <algorithm>
 
 #include "adapters/cli/check/judge.hpp"
-#include "adapters/cli/commands.hpp"
 #include "adapters/features/campaign/ledger/record.hpp"
 #include "adapters/features/campaign/moved_pages.hpp"
 #include "adapters/features/campaign/pages.hpp"
-#include "adapters/features/suite/commands/suite_directory.hpp"
-#include "adapters/features/suite/hunt/hunt_directory.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
+#include "merge_command.hpp"
 #include "print.hpp"
 #include "recorded/renew_reports.hpp"
 #include "reports/words.hpp"
@@ -93,18 +91,6 @@ Result<void> refuse_other(const fs::path& out, const campaign::Matrix& matrix) {
   return {};
 }
 
-Result<void> prepare_merged(const fs::path& out, const campaign::Matrix& matrix, const std::string& toml) {
-  campaign::Matrix there = matrix;
-  if (auto added = there.hunt ? add_recorded_runs(there, out) : std::vector<campaign::Record>(); !added)
-    return added.error();
-  if (auto fine = refuse_other(out, there); !fine) return fine;
-  std::error_code error;
-  fs::create_directories(out / "runs", error);
-  if (!error) return write_file(out / "campaign.toml", toml);
-  return Error::environment(fmt::format("{}: cannot create the directory: {}", out.string(), error.message()),
-                            "choose a writable one with --out");
-}
-
 Result<CampaignReport> merge_matrices(const campaign::Matrix& matrix, const std::string& toml,
                                       const std::vector<std::string>& folders, const campaign::CampaignPages& pages,
                                       Console& console) {
@@ -122,20 +108,18 @@ Result<CampaignReport> merge_matrices(const campaign::Matrix& matrix, const std:
   return write_campaign_pages(matrix, parts.value(), pages, console);
 }
 
-Result<CampaignReport> merge_shards_of_hunt(campaign::Matrix matrix, const std::string& toml,
-                                            const std::vector<std::string>& folders, campaign::CampaignPages pages,
-                                            Console& console) {
-  if (auto prepared = prepare_merged(pages.out, matrix, toml); !prepared) return prepared.error();
-  const auto merged = merge_hunts(matrix, folders, pages);
-  if (!merged) return merged.error();
-  pages.stopped = merged.value().why_unfinished;
-  return write_hunt_pages(matrix, merged.value().state, pages, console);
-}
-
 }  // namespace
 
-int merge_command(const Settings& settings, Console& console) {
-  if (std::ranges::any_of(settings.arguments(), is_suite_directory)) return merge_suite_directories(settings, console);
+Result<void> prepare_merged(const fs::path& out, const campaign::Matrix& matrix, const std::string& toml) {
+  if (auto fine = refuse_other(out, matrix); !fine) return fine;
+  std::error_code error;
+  fs::create_directories(out / "runs", error);
+  if (!error) return write_file(out / "campaign.toml", toml);
+  return Error::environment(fmt::format("{}: cannot create the directory: {}", out.string(), error.message()),
+                            "choose a writable one with --out");
+}
+
+int merge_command(const Settings& settings, Console& console, const HuntMerger& merge_hunt) {
   const fs::path out = settings.text("out");
   std::string toml;
   const auto matrix = plan_in(settings.arguments()[0], toml);
@@ -149,9 +133,8 @@ int merge_command(const Settings& settings, Console& console) {
         if (const auto renewed = renew_reports(run); !renewed)
           console.note("its page keeps its old form: " + renewed.error().to_string());
       }};
-  const auto report = matrix.value().hunt
-                          ? merge_shards_of_hunt(matrix.value(), toml, settings.arguments(), pages, console)
-                          : merge_matrices(matrix.value(), toml, settings.arguments(), pages, console);
+  const auto report = matrix.value().hunt ? merge_hunt(matrix.value(), toml, pages)
+                                          : merge_matrices(matrix.value(), toml, settings.arguments(), pages, console);
   if (!report) return fail(report.error(), console);
   if (auto done = campaign::readdress_reports(out); !done) console.error(done.error().to_string());
   print_campaign(report.value(), out, console);

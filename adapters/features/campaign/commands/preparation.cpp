@@ -1,6 +1,5 @@
 #include "preparation.hpp"
 
-#include <faultline/live/logins.hpp>
 #include <faultline/live/programs.hpp>
 #include <faultline/text.hpp>
 
@@ -14,16 +13,16 @@
 #include <span>
 
 #include "adapters/cli/run/configure.hpp"
+#include "adapters/cli/run/features.hpp"
 #include "adapters/cli/targets/targets.hpp"
-#include "adapters/features/deployment/run/faults/host_survey.hpp"
 #include "adapters/features/simulator/commands/simulated.hpp"
 #include "adapters/options/catalogue.hpp"
 #include "adapters/options/password.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
-#include "adapters/run/missing_faults.hpp"
 #include "adapters/run/run_plan.hpp"
 #include "adapters/run/schedule_file.hpp"
+#include "deployment_port.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::cli {
@@ -32,21 +31,8 @@ using campaign::Matrix;
 using campaign::RunSpec;
 
 Result<void> try_logins(const std::vector<runner::RunConfig>& configs) {
-  std::set<std::pair<std::filesystem::path, std::size_t>> tried;
-  std::set<std::vector<std::string>> clusters;
-  for (const runner::RunConfig& config : configs) {
-    if (config.deployment.hosts && clusters.insert(config.system.access.urls).second) {
-      if (auto reached = runner::try_hosts(config); !reached) return reached;
-    }
-    if (!config.system.remote) continue;
-    const auto& inventory = config.system.remote->inventory;
-    const std::size_t used = config.system.nodes + (config.faults.has("membership") ? 1 : 0);
-    for (std::size_t i = 0; i < std::min(used, inventory.nodes.size()); ++i) {
-      if (!tried.emplace(inventory.file, i).second) continue;
-      if (auto login = live::remote::try_login(inventory.nodes[i]); !login) return login;
-    }
-  }
-  return runner::refuse_faults_missing_on_hosts(configs);
+  const auto* const deployments = find_port<DeploymentPort>();
+  return deployments == nullptr ? Result<void>() : deployments->try_logins(configs);
 }
 
 Result<Settings> settings_of(const Matrix& matrix, const RunSpec& run) {
@@ -78,7 +64,7 @@ Result<std::optional<runner::RunConfig>> possible(const Matrix& matrix, const Ru
   const auto config = configure_run(settings.value(), has_schedule ? &schedule.value() : nullptr, console);
   if (!config) return config.error();
   const runner::SystemConfig& system = config.value().system;
-  const bool is_usual = !system.is_running() && system.binary.empty();
+  const bool is_usual = system.placement.is_supervised && system.binary.empty();
   const live::TargetFacts& facts = system.row->facts;
   if (const auto found = live::find_daemon(facts); is_usual && !facts.package.empty() && !found)
     return Error::environment(fmt::format("there is no {} in PATH", facts.program), found.error().remedy);
@@ -89,10 +75,11 @@ Result<std::optional<runner::RunConfig>> possible(const Matrix& matrix, const Ru
 
 // Only contents count, so that a checkout may move.
 std::string digest_of_tested(const std::vector<runner::RunConfig>& configs) {
+  const auto* const deployments = find_port<DeploymentPort>();
   std::set<std::string> files, parts;
   for (const runner::RunConfig& config : configs) {
     const runner::SystemConfig& system = config.system;
-    parts.insert(config.deployment.actions.plan());
+    parts.insert(deployments == nullptr ? "" : deployments->hashed_actions(config));
     files.insert(system.upgrades.begin(), system.upgrades.end());
     if (const auto& described = system.description) {
       files.insert(described->file);
@@ -101,7 +88,7 @@ std::string digest_of_tested(const std::vector<runner::RunConfig>& configs) {
       for (const systems::Command& start : described->node.versions)
         files.insert(live::program_in(start.front()).value_or(""));
     } else if (const auto daemon = live::find_daemon(system.row->facts, system.binary);
-               daemon && !system.is_running()) {
+               daemon && system.placement.is_supervised) {
       files.insert(daemon.value());
     }
   }

@@ -13,7 +13,7 @@ Result<Settings> settings_of(const campaign::Matrix& matrix, const campaign::Run
 // What `run` or `sim` would say to it. Returns the configuration of a live run.
 Result<std::optional<runner::RunConfig>> possible(const campaign::Matrix& matrix, const campaign::RunSpec& run,
                                                   Console& console);
-// Logs in once to each remote node of these runs, and fails at the first refusal, or if a host lacks one of their faults.
+// See DeploymentPort.
 Result<void> try_logins(const std::vector<runner::RunConfig>& configs);
 // See Matrix::tested. Empty without a live run.
 std::string digest_of_tested(const std::vector<runner::RunConfig>& configs);

@@ -7,7 +7,6 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "adapters/features/suite/hunt/hunt_directory.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/system.hpp"
@@ -17,6 +16,7 @@
 #include "call_sweep.hpp"
 #include "finding_file.hpp"
 #include "history/base/phrases.hpp"
+#include "nemesis/fields.hpp"
 
 namespace faultline::triage {
 namespace {
@@ -193,9 +193,16 @@ Result<Reproducer> read_reproducer(const fs::path& source, const std::string& na
   auto reproducer = from_directory(source, name, read_options);
   if (!reproducer) return reproducer;
   learn_from_directory(reproducer.value(), source);
-  // The bundles of a hunt are in its findings/ID.
-  if (const auto hunt = campaign::read_hunt_state(source / "../.."); hunt && hunt.value()) {
-    for (const auto& [id, work] : hunt.value()->findings) reproducer.value().add_companion(work.finding);
+  // The bundles of a hunt are in its findings/ID, and its state has its other findings.
+  const auto text = read_file(source / "../../hunt.json");
+  const auto hunt = text ? parse_json(text.value()) : text.error();
+  if (!hunt || !hunt.value().get("findings").is_map()) return reproducer;
+  for (const auto& [id, stored] : hunt.value().get("findings").as_map()) {
+    const auto text_of = [&finding = stored](const char* key) { return stored_fields::as_string(finding.get(key)); };
+    reproducer.value().add_companion({.detector = text_of("class"),
+                                      .sentence = text_of("sentence"),
+                                      .signature = text_of("signature"),
+                                      .cause = text_of("cause")});
   }
   return reproducer;
 }

@@ -6,6 +6,7 @@
 #include <faultline/systems/needs.hpp>
 #include <faultline/text.hpp>
 
+#include "adapters/features/deployment/running_targets.hpp"
 #include "data_record.hpp"
 #include "history/base/phrases.hpp"
 #include "left_data.hpp"

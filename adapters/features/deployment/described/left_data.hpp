@@ -6,13 +6,11 @@
 #pragma once
 
 #include <faultline/live/leftovers.hpp>
+#include <faultline/systems/record.hpp>
 
 #include "adapters/features/deployment/members/running_target.hpp"
 
 namespace faultline::systems {
-
-// A file in the run directory that names the run's data, for as long as that may be in the cluster.
-inline constexpr const char* left_data_file = "left-behind.txt";
 
 // Removes the data of runs that have ended. If `given` has URLs, it does so only for runs against one of those, and
 // logs in with the given user, password and certificates where there are any.

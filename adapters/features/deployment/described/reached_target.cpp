@@ -9,6 +9,7 @@
 #include <faultline/text.hpp>
 
 #include "adapters/description/pattern.hpp"
+#include "adapters/features/deployment/running_targets.hpp"
 #include "adapters/features/stores/clients/clients.hpp"
 #include "adapters/features/stores/clients/removal.hpp"
 #include "data_record.hpp"

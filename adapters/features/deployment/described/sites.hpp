@@ -3,6 +3,7 @@
 
 #include <faultline/systems/target.hpp>
 
+#include "adapters/features/deployment/running_targets.hpp"
 #include "adapters/features/stores/clients/clients.hpp"
 
 namespace faultline::systems {

@@ -12,6 +12,7 @@
 #include "adapters/etcd/quota.hpp"
 #include "adapters/etcd/releases/release.hpp"
 #include "adapters/features/deployment/members/member_watch.hpp"
+#include "adapters/features/deployment/running_targets.hpp"
 #include "adapters/live/repeating.hpp"
 #include "history/base/phrases.hpp"
 #include "member_identity.hpp"

@@ -3,31 +3,11 @@
 
 #include <faultline/system_event.hpp>
 
+#include "adapters/features/stores/clients/member_report.hpp"
 #include "adapters/live/http/urls.hpp"
 #include "running_target.hpp"
 
 namespace faultline::members {
-
-struct ListedMember {
-  std::string id;
-  std::string name = {};                    // empty if the list has none
-  std::vector<std::string> addresses = {};  // for clients, as the list has them
-  std::vector<std::string> peer_addresses = {};
-  bool is_learner = false;
-  std::optional<bool> has_started = {};  // if the list says so
-  std::uint64_t number = 0;              // see MemberState::id
-};
-
-// What one server says about itself and its members.
-struct MemberReport {
-  NodeStatus status = {};
-  std::string id = {}, release = {}, cluster = {};
-  std::vector<ListedMember> members = {};
-  bool knows_voters = false;
-  std::string why_no_list = {};  // if asking for it has failed
-  bool is_learner = false;       // It says so itself, and shows no list.
-  std::int64_t database_bytes = 0;
-};
 
 struct PeerAnswer {
   // `absent` is a clear answer of that host, such as a refused connection. A firewall or an unknown name gives none.

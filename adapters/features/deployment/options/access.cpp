@@ -1,6 +1,5 @@
 #include "access.hpp"
 
-#include <faultline/systems/target.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -10,7 +9,9 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "adapters/features/deployment/running_targets.hpp"
 #include "adapters/live/secrets/secrets.hpp"
+#include "adapters/options/catalogue.hpp"
 #include "adapters/options/password.hpp"
 #include "adapters/platform/read_file.hpp"
 
@@ -98,7 +99,7 @@ Result<void> settle_user(Settings& settings, const live::TargetFacts& facts) {
     live::declare_changing_secret(settings.text("password-file"), std::move(read));
   const std::string user = settings.text("user");
   // A client program may log in by a certificate, or find the password where its driver looks.
-  const bool needs_password = facts.name != systems::row.facts.name;
+  const bool needs_password = facts.name != described_row.facts.name;
   if (!user.empty() && password.value().empty() && needs_password)
     return Error::bad_input(
         fmt::format("--user {}: its password is missing", escape_controls(user)),
@@ -134,6 +135,13 @@ live::EndpointsOptions endpoints_options(const Settings& settings, const live::T
       .user = settings.text("user"),
       .password = password ? password.value() : "",
       .read_password = password_reader(settings)};
+}
+
+Result<std::unique_ptr<live::RunningTarget>> reach(const live::TargetRow& row, live::EndpointsOptions options) {
+  if (row.facts.name == etcd::row.facts.name) return etcd::make_endpoints_target(std::move(options));
+  if (row.facts.name == redis_row.facts.name) return redis::make_endpoint_target(std::move(options));
+  return Error::bad_input(fmt::format("--target {} cannot be used with --endpoints", row.facts.name),
+                          "let faultline start it");
 }
 
 }  // namespace faultline::cli

@@ -18,4 +18,7 @@ Result<void> settle_access(Settings& settings, const live::TargetFacts& facts);
 // REQUIRES: settle_access() succeeded.
 live::EndpointsOptions endpoints_options(const Settings& settings, const live::TargetFacts& facts);
 
+// The target for a running cluster of a built-in system. It contacts nothing. Bad input: URLs or certificates that cannot be used.
+Result<std::unique_ptr<live::RunningTarget>> reach(const live::TargetRow& row, live::EndpointsOptions options);
+
 }  // namespace faultline::cli

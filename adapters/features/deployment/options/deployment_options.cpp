@@ -6,8 +6,11 @@
 
 #include <faultline/live/leftovers.hpp>
 
+#include "adapters/cli/run/features.hpp"
 #include "adapters/cli/targets/targets.hpp"
+#include "adapters/features/campaign/commands/strikes.hpp"
 #include "adapters/features/deployment/run/commands/shell.hpp"
+#include "adapters/features/deployment/run/deployment_config.hpp"
 #include "adapters/features/deployment/run/faults/fault_plan.hpp"
 #include "adapters/features/deployment/run/faults/host_survey.hpp"
 #include "adapters/live/secrets/secret_search.hpp"
@@ -20,18 +23,6 @@
 
 namespace faultline::cli {
 namespace {
-
-// A run.toml has every default too.
-bool is_chosen(const Settings& settings, std::string_view name) {
-  const OptionSpec& option = *find_option(*find_verb("run"), name);
-  return option.kind == OptionKind::flag ? settings.flag(name) : settings.text(name) != option.fallback;
-}
-
-bool names_faults_in_place(const Settings& settings) {
-  const auto is_fault = [](const std::string& name) { return name != "none"; };
-  return settings.given("endpoints") && settings.given("nemesis") &&
-         std::ranges::any_of(settings.list("nemesis"), is_fault);
-}
 
 Result<void> refuse_ignored_with_endpoints(const Settings& settings, bool has_faults) {
   const auto refuse = [](const char* name, const char* remedy) {
@@ -178,8 +169,8 @@ Result<live::remote::RemoteOptions> settle_member_hosts(Settings& settings, Cons
 }
 
 std::string plan_text(const runner::RunConfig& config, runner::ActionsFile::Wording wording) {
-  if (config.deployment.hosts) return runner::fault_plan(config);
-  const runner::DeploymentConfig& deployment = config.deployment;
+  if (deployment_of(config).hosts) return runner::fault_plan(config);
+  const runner::DeploymentConfig& deployment = deployment_of(config);
   std::vector<std::string> lines =
       split(deployment.command.empty() ? deployment.actions.plan(wording) : "\n  " + deployment.command, '\n');
   std::ranges::transform(lines, lines.begin(), runner::shown_line);
@@ -190,16 +181,11 @@ std::string plan_text(const runner::RunConfig& config, runner::ActionsFile::Word
 
 }  // namespace
 
-bool strikes_deployment(const Settings& settings) {
-  return settings.given("command") || settings.given("actions-file") || names_faults_in_place(settings);
-}
-
 Result<runner::DeploymentConfig> settle_deployment(Settings& settings, const Schedule* schedule, Console& console) {
   const bool has_faults = schedule == nullptr ? names_faults_in_place(settings)
                                               : settings.given("endpoints") && !runner::packages_of(*schedule).empty();
   if (auto fitting = check_deployment_pairs(settings, has_faults); !fitting) return fitting.error();
   runner::DeploymentConfig deployment{.command = settings.text("command"),
-                                      .max_outage = settings.optional_duration("max-outage"),
                                       .allows_no_effect = settings.flag("allow-no-effect") || settings.flag("repair"),
                                       .quiet_for = settings.optional_duration("quiet-for"),
                                       .allows_quorum_loss = settings.flag("allow-quorum-loss"),
@@ -207,7 +193,7 @@ Result<runner::DeploymentConfig> settle_deployment(Settings& settings, const Sch
   if (settings.given("expect-voters")) deployment.expected_voters = settings.number("expect-voters");
   if (deployment.quiet_for && *deployment.quiet_for < std::chrono::seconds(2))
     return Error::bad_input("--quiet-for must be at least 2s", "raise it: the members are sampled once a second");
-  if (auto settled = deployment.max_outage ? settle_outage_clients(settings) : Result<void>(); !settled)
+  if (auto settled = settings.given("max-outage") ? settle_outage_clients(settings) : Result<void>(); !settled)
     return settled.error();
   if (auto settled = settings.given("command") ? settle_command(settings) : Result<void>(); !settled)
     return settled.error();
@@ -237,15 +223,15 @@ std::string deployment_plan(const runner::RunConfig& config) {
 }
 
 Result<std::string> surveyed_plan(const runner::RunConfig& config) {
-  if (!config.deployment.hosts) return deployment_plan(config);
+  if (!deployment_of(config).hosts) return deployment_plan(config);
   const auto members = runner::survey_hosts(config);
   if (!members) return members.error();
   return members.value() + "\n" + deployment_plan(config);
 }
 
 Result<void> agree_to_deployment(const runner::RunConfig& config, bool says_yes, Console& console) {
-  if (!config.deployment.acts()) return {};
-  const bool has_actions = config.deployment.command.empty();
+  if (!deployment_of(config).acts()) return {};
+  const bool has_actions = deployment_of(config).command.empty();
   const std::string plan = deployment_plan(config);
   const std::string hash = hexadecimal(sha256(plan_text(config, runner::ActionsFile::Wording::hashed)));
   const auto state = live::leftovers_directory();
@@ -257,7 +243,7 @@ Result<void> agree_to_deployment(const runner::RunConfig& config, bool says_yes,
     return shown.error();
   } else if (!asks_and_agrees(shown.value(), "Execute that?", console)) {
     return Error::bad_input(fmt::format("these {} need your consent, and nothing was touched",
-                                        config.deployment.hosts ? "faults" : "commands"),
+                                        deployment_of(config).hosts ? "faults" : "commands"),
                             "confirm with --yes, or FAULTLINE_YES=1");
   }
   if (record.empty()) return {};

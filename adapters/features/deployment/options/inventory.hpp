@@ -1,8 +1,8 @@
-// --inventory: the question before the first run on remote nodes.
+// --inventory: the hosts on which Faultline starts the nodes, and the question before the first run there.
 #pragma once
 
 #include "adapters/cli/console.hpp"
-#include "adapters/run/run_config.hpp"
+#include "adapters/features/deployment/run/deployment_config.hpp"
 
 namespace faultline::cli {
 
@@ -15,5 +15,17 @@ bool asks_and_agrees(const std::string& plan, std::string_view question, Console
 
 // Shows what will be touched. Bad input: it is the first run of this plan, and nobody has agreed.
 Result<void> agree_to_inventory(const runner::RunConfig& config, bool says_yes, Console& console);
+
+// Without --target, the target is the one that the inventory has a table for.
+void choose_target_of_inventory(Settings& settings);
+// Fills in the number of nodes, and the whole path of the file. Bad input: the inventory is wrong, or too small.
+Result<void> settle_inventory(Settings& settings);
+Result<live::remote::RemoteOptions> remote_in(const Settings& settings, const runner::SystemConfig& system,
+                                              Console& console);
+// Logs in to each node of these runs. It then asks the hosts, once for each inventory, whether they can inject the faults.
+// Hosts that cannot be asked pass, as they may come back.
+Result<void> try_remote_nodes(std::vector<runner::RunConfig> configs);
+
+int uninstall_command(const Settings& settings, Console& console);
 
 }  // namespace faultline::cli

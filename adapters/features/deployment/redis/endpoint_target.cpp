@@ -8,9 +8,9 @@
 #include <faultline/text.hpp>
 
 #include "adapters/features/deployment/members/running_target.hpp"
+#include "adapters/features/deployment/running_targets.hpp"
 #include "adapters/features/redis/client.hpp"
 #include "adapters/features/redis/connection.hpp"
-#include "adapters/features/redis/row.hpp"
 #include "adapters/live/http/urls.hpp"
 #include "adapters/live/secrets/secrets.hpp"
 

@@ -59,7 +59,7 @@ std::string releases_in(const live::ClusterState& state) {
 }
 
 Property identity_property(const RunConfig& config, const OperatorRecord& operated) {
-  const bool can_identify = !config.deployment.actions.identify.empty();
+  const bool can_identify = !deployment_of(config).actions.identify.empty();
   return {.id = "identity",
           .claim = "The actions reach this cluster",
           .is_required = can_identify,
@@ -335,7 +335,7 @@ std::vector<TestGoal> deployment_goals(const DeploymentRecord& record) {
 }
 
 std::vector<Property> deployment_properties(const RunConfig& config, const DeploymentRecord& record) {
-  const DeploymentConfig& deployment = config.deployment;
+  const DeploymentConfig& deployment = deployment_of(config);
   std::vector<Property> list;
   if (!deployment.actions.actions.empty()) list.push_back(identity_property(config, record.operated));
   if (deployment.hosts) list = host_properties(record.operated);
@@ -350,7 +350,7 @@ std::vector<Property> deployment_properties(const RunConfig& config, const Deplo
   if (record.after.members.size() > 1 || (names_lacks && record.after.members.empty()))
     list.push_back(same_data_property(record));
   if (record.operated.has_struck) list.push_back(other_data_property(deployment));
-  if (record.operated.has_struck && !deployment.max_outage) list.push_back(unlimited_outage_property());
+  if (record.operated.has_struck && !config.system.outage_limit) list.push_back(unlimited_outage_property());
   return list;
 }
 
@@ -358,7 +358,7 @@ std::vector<SystemEvent> deployment_findings(const RunConfig& config, const Depl
   std::vector<SystemEvent> events;
   if (record.writes && record.writes->lost > 0)
     events.push_back(lost_keys_finding(*record.writes, record.first_lost_write));
-  if (has_wrong_voters(config.deployment, record)) events.push_back(voters_finding(config.deployment, record));
+  if (has_wrong_voters(deployment_of(config), record)) events.push_back(voters_finding(deployment_of(config), record));
   if (const auto missing = missing_members_finding(record, config.system.recovery_limit)) events.push_back(*missing);
   if (record.operated.crash_loop && !record.was_cut_short) events.push_back(*record.operated.crash_loop);
   return events;

@@ -15,7 +15,7 @@ DeploymentRun::DeploymentRun(LiveRun& run) : run_(run) {
 }
 
 bool DeploymentRun::expects_faults() const {
-  return config_.deployment.acts() || config_.deployment.max_outage || !config_.faults.marks.empty();
+  return deployment_of(config_).acts() || config_.system.outage_limit || !config_.faults.marks.empty();
 }
 
 bool DeploymentRun::compares_members() const {
@@ -63,7 +63,7 @@ Result<void> DeploymentRun::claim() {
   } else {
     key_plan_ = plan.value();
   }
-  if (!config_.deployment.acts()) return {};
+  if (!deployment_of(config_).acts()) return {};
   if (!plan || plan.value().lock.empty()) {
     const bool has_own_data = plan || (described && described->client.has_setup);
     record_.why_unlocked = has_own_data ? "each run has data of its own in this system, so there is no key for a lock; "
@@ -97,7 +97,7 @@ Result<void> DeploymentRun::begin(RunLoop& loop) {
     console_.note(fmt::format("to count lost writes, it also creates {} keys a second under {}, and removes them", rate,
                               key_plan_->prefix));
   }
-  if (!config_.deployment.acts() && !config_.deployment.max_outage) return {};
+  if (!deployment_of(config_).acts() && !config_.system.outage_limit) return {};
   operator_ = std::make_unique<Operator>(config_, *running_, keys_, run_.recovery.before, run_.directory.path(),
                                          [&live = loop.live] { live.interrupt(); });
   loop.options.time_limit = Duration::max();
@@ -168,8 +168,8 @@ void DeploymentRun::look_for_own_fault(const live::ClusterState& state, Instant 
   if (own_fault_ && own_fault_->is_final) return;
   if (operator_ && operator_->has_unfinished_strike()) {
     const char* reason = "an action was not undone, and may still be in force";
-    if (!config_.deployment.command.empty()) reason = "faultline ended the command before it had finished";
-    if (config_.deployment.hosts) reason = "a member or its host failed beside the injected faults";
+    if (!deployment_of(config_).command.empty()) reason = "faultline ended the command before it had finished";
+    if (deployment_of(config_).hosts) reason = "a member or its host failed beside the injected faults";
     own_fault_ = {reason, now, true};
   } else if (state.obstacles.empty()) {
     own_fault_.reset();
@@ -187,7 +187,7 @@ std::vector<Event> DeploymentRun::finish(RunResult& result) {
   if (record_.operated.failure) result.failure = record_.operated.failure;
   if (keys_.written_once) keys_.written_once->stop();
   keys_.lock.reset();
-  return operator_ && config_.deployment.hosts ? operator_->take_notes(console_) : std::vector<Event>();
+  return operator_ && deployment_of(config_).hosts ? operator_->take_notes(console_) : std::vector<Event>();
 }
 
 void DeploymentRun::require_comparison_after_divergence() {
@@ -209,8 +209,8 @@ std::vector<Event> DeploymentRun::conclude(const RunResult& result, Instant now)
         fmt::format("{}: {}", live::replica_summary_key, run_.target.describe().at(live::replica_summary_key)));
   const auto run_began = std::chrono::steady_clock::now() - now.time_since_epoch();
   record_.end = now;
-  if (config_.deployment.runs_commands() || !config_.faults.marks.empty())
-    record_.effect = effect_evidence(config_.deployment, mark_effects(history));
+  if (deployment_of(config_).runs_commands() || !config_.faults.marks.empty())
+    record_.effect = effect_evidence(deployment_of(config_), mark_effects(history));
   if (running_ != nullptr) {
     record_.after = running_->state();
     record_.unexamined = running_->unexamined();

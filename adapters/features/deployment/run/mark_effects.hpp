@@ -3,7 +3,7 @@
 
 #include <faultline/goals.hpp>
 
-#include "adapters/run/run_config.hpp"
+#include "deployment_config.hpp"
 
 namespace faultline::runner {
 

@@ -3,7 +3,7 @@
 
 #include <faultline/text.hpp>
 
-#include "adapters/run/parts/parts.hpp"
+#include "deployment_config.hpp"
 
 namespace faultline::runner {
 namespace {

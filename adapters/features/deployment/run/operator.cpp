@@ -69,7 +69,7 @@ Operator::Operator(const RunConfig& config, live::RunningTarget& target, const S
       settling_(config, target, before),
       log_(directory / "nodes/command/output.log"),
       rng_(Rng(config.seed).fork("actions")),
-      needs_history_(config.deployment.acts()),
+      needs_history_(deployment_of(config).acts()),
       thread_([this] { work(); }) {}
 
 void Operator::see(const Event& event) {
@@ -147,7 +147,7 @@ std::vector<std::string> Operator::member_ports() const {
 bool Operator::is_ending() const { return is_ending_ || interrupts() > 0; }
 
 Error Operator::degraded(const std::string& reason) const {
-  if (config_.deployment.command.empty()) return Error::environment(reason);
+  if (deployment_of(config_).command.empty()) return Error::environment(reason);
   // For etcd, --repair is refused without --cluster.
   const bool needs_cluster = !config_.system.is_described && !config_.system.access.follows_members;
   return Error::environment(
@@ -157,7 +157,7 @@ Error Operator::degraded(const std::string& reason) const {
 Result<void> Operator::await_first_service() {
   if (!settling_.await_service()) return Error::environment("not every member serves the clients");
   settling_.pause(calm_time);
-  if (config_.deployment.is_repair) return {};
+  if (deployment_of(config_).is_repair) return {};
   std::optional<std::string> absent;
   const auto are_all_present = [&] {
     absent = settling_.absent_member();
@@ -185,9 +185,9 @@ Result<void> Operator::check_that_it_can_pass(const std::string& moment) {
   if (shows_violation(history_so_far(), config_)) return Error::environment("the history already has a violation");
   if (keys_.written_once && keys_.written_once->audit().lost > 0)
     return Error::environment("acknowledged writes are lost");
-  if (auto compared = config_.deployment.is_repair ? Result<void>() : compare_members(moment); !compared)
+  if (auto compared = deployment_of(config_).is_repair ? Result<void>() : compare_members(moment); !compared)
     return compared;
-  if (config_.deployment.expected_voters && !target_.state().is_listed())
+  if (deployment_of(config_).expected_voters && !target_.state().is_listed())
     return Error::environment("--expect-voters needs the list of members, which cannot be read");
   if (is_ending()) return Error::environment("the run has a finding, or was stopped");
   return check_that_it_may_strike();
@@ -208,7 +208,7 @@ Result<void> Operator::await_lock() {
 
 Result<void> Operator::check_that_it_may_strike() {
   if (auto held = await_lock(); !held) return held;
-  const DeploymentConfig& deployment = config_.deployment;
+  const DeploymentConfig& deployment = deployment_of(config_);
   const live::ClusterState cluster = target_.state();
   // The user of a single server, or of a command that resizes the cluster, knows the number of voters.
   const bool is_resized = deployment.expected_voters.value_or(cluster.voters()) != cluster.voters();
@@ -237,7 +237,7 @@ bool Operator::await_quiet(Duration time, Duration time_left) {
 
 bool Operator::await_quiet_after_strike() {
   settling_.count_restarts();
-  return await_quiet(config_.deployment.quiet_for.value_or(calm_time), {});
+  return await_quiet(deployment_of(config_).quiet_for.value_or(calm_time), {});
 }
 
 // A command that has to end gets time to bring back a member that it has stopped.
@@ -254,7 +254,8 @@ bool Operator::may_cut_now(std::optional<Stopwatch>& overtime) {
 Result<void> Operator::execute_command() {
   TerminalLoan terminal;
   shares_terminal_ = terminal.is_possible();
-  auto started = start_logged({"/bin/sh", "-c", config_.deployment.command}, log_.file(), /*outlives_faultline=*/true);
+  auto started =
+      start_logged({"/bin/sh", "-c", deployment_of(config_).command}, log_.file(), /*outlives_faultline=*/true);
   if (!started) return started.error();
   Child& child = started.value();
   command_group_ = child.pid();
@@ -301,7 +302,7 @@ void Operator::run_command() {
     record_.goals = {required_goal("the command", 1, "it was " + why, "The command was " + why + ".")};
     return print("the command was " + why);
   }
-  mark(shown_line(config_.deployment.command));
+  mark(shown_line(deployment_of(config_).command));
   const auto ran = execute_command();
   shares_terminal_ = false;
   mark("end");
@@ -316,10 +317,11 @@ void Operator::watch_after_command(bool has_succeeded) {
   const auto time_left = [&] { return config_.time_limit - record_.command_time - since_command.elapsed(); };
   if (has_succeeded) await_background_processes();
   if (has_succeeded && !record_.has_left_processes) settling_.count_restarts();
-  const Duration quiet = config_.deployment.quiet_for.value_or(has_succeeded ? usual_quiet_after_command : calm_time);
+  const Duration quiet =
+      deployment_of(config_).quiet_for.value_or(has_succeeded ? usual_quiet_after_command : calm_time);
   if (!have_clients_stopped_ && interrupts() == 0)
     print(fmt::format("watching until the cluster has been quiet for {} (--quiet-for)", to_text(quiet)));
-  while (await_quiet(quiet, time_left()) && has_succeeded && !config_.deployment.quiet_for) {
+  while (await_quiet(quiet, time_left()) && has_succeeded && !deployment_of(config_).quiet_for) {
     // A command that starts a rollout returns at about the time at which the first member stops.
     if (!settling_.is_half_rolled(since_command.elapsed() + std::chrono::seconds(1))) return;
     print("a rollout may be half done, so the cluster has to be quiet for " + to_text(quiet_during_rollout));
@@ -335,7 +337,7 @@ void Operator::watch_after_command(bool has_succeeded) {
 }
 
 Variables Operator::variables_for(const live::RunningMember* victim) const {
-  Variables variables = config_.deployment.actions.parameters;
+  Variables variables = deployment_of(config_).actions.parameters;
   for (const live::RunningMember& member : members_) {
     const char* space = &member == &members_.front() ? "" : " ";
     variables["members"] += space + member.name;
@@ -358,7 +360,7 @@ Result<void> Operator::await_healthy_members() {
 }
 
 Result<void> Operator::identify_members() {
-  const std::string& command = config_.deployment.actions.identify;
+  const std::string& command = deployment_of(config_).actions.identify;
   if (command.empty() || record_.identified > 0) return {};
   for (const live::RunningMember& member : members_) {
     const auto same = identify_member(target_, member, command, variables_for(&member), directory_ / "identify.log");
@@ -383,7 +385,7 @@ Result<void> Operator::retry(const std::function<Result<void>()>& attempt) {
 Result<void> Operator::await_health() {
   if (auto listed = await_healthy_members(); !listed) return listed;
   if (auto identified = identify_members(); !identified) return identified;
-  const std::string& command = config_.deployment.actions.healthy;
+  const std::string& command = deployment_of(config_).actions.healthy;
   return retry([&]() -> Result<void> {
     const auto checked =
         command.empty() ? std::string() : output_of_shell("`healthy`", command, variables_for(nullptr));
@@ -445,14 +447,14 @@ bool Operator::perform_and_watch(const ClusterAction& action, TestGoal& goal) {
   if (!done) print(goal.name + ": " + goal.reason);
   if (!await_quiet_after_strike() || !done) return false;
   const std::vector<MarkEffect> effects = mark_effects(history_so_far());
-  if (config_.deployment.allows_no_effect || (!effects.empty() && !effects.back().seen.empty())) return true;
+  if (deployment_of(config_).allows_no_effect || (!effects.empty() && !effects.back().seen.empty())) return true;
   print(goal.name + " had no effect, so nothing more is struck");
   return false;
 }
 
 // Each action comes once, and then in turn until the time limit. The error says why the next one was not begun.
 Result<void> Operator::take_turns() {
-  const std::vector<ClusterAction>& actions = config_.deployment.actions.actions;
+  const std::vector<ClusterAction>& actions = deployment_of(config_).actions.actions;
   const Stopwatch watch;
   if (const auto served = await_first_service(); !served) return unhealthy_cluster(served.error().message);
   const std::size_t first = rng_.below(actions.size());
@@ -468,9 +470,9 @@ Result<void> Operator::take_turns() {
 }
 
 void Operator::run_actions_or_faults() {
-  for (const ClusterAction& action : config_.deployment.actions.actions)
+  for (const ClusterAction& action : deployment_of(config_).actions.actions)
     record_.goals.push_back(required_goal("action " + action.name, 0, "it was not performed"));
-  const auto finished = config_.deployment.hosts ? inject_faults() : take_turns();
+  const auto finished = deployment_of(config_).hosts ? inject_faults() : take_turns();
   if (finished) return;
   const Error& error = finished.error();
   record_.refusal = error.remedy.empty() ? error.message : error.message + "; " + error.remedy;
@@ -478,9 +480,9 @@ void Operator::run_actions_or_faults() {
 }
 
 void Operator::work() {
-  if (!config_.deployment.command.empty()) {
+  if (!deployment_of(config_).command.empty()) {
     run_command();
-  } else if (config_.deployment.acts()) {
+  } else if (deployment_of(config_).acts()) {
     run_actions_or_faults();
   } else {
     settling_.wait_until([this] { return is_ending_ && config_.check.is_online; }, config_.time_limit);
@@ -491,7 +493,7 @@ void Operator::work() {
 
 std::optional<SystemEvent> Operator::with_log(SystemEvent stall) const {
   constexpr std::size_t most_lines = 30;
-  const std::string& command = config_.deployment.actions.logs;
+  const std::string& command = deployment_of(config_).actions.logs;
   const auto member = std::ranges::find_first_of(members_, stall.nodes, {}, &live::RunningMember::name);
   if (command.empty() || member == members_.end()) return std::nullopt;
   const auto output = output_of_shell("`logs`", command, variables_for(&*member));

@@ -121,7 +121,7 @@ bool Settling::await_service() {
     return has_written_ && (!must_all_serve_ || served_.size() >= std::min(nodes_.size(), config_.concurrency));
   };
   const Duration limit = config_.system.recovery_limit * 4 / 5;
-  if (!wait_until(is_served, config_.deployment.acts() ? config_.system.recovery_limit : limit)) waited_ = limit;
+  if (!wait_until(is_served, deployment_of(config_).acts() ? config_.system.recovery_limit : limit)) waited_ = limit;
   return waited() == Duration();
 }
 
@@ -135,7 +135,7 @@ bool Settling::is_whole() const {
     return member.contact == Contact::silent ||
            (member.contact == Contact::no_endpoint && config_.system.access.follows_members);
   };
-  const std::size_t least_voters = config_.deployment.expected_voters.value_or(first_.started_voters());
+  const std::size_t least_voters = deployment_of(config_).expected_voters.value_or(first_.started_voters());
   if (state.started_voters() < least_voters || has_new_unstarted_voter(first_, state)) return false;
   const std::scoped_lock lock(mutex_);
   const bool are_clients_served = failing_.empty() || !must_all_serve_ || is_cancelled_;

@@ -8,7 +8,7 @@
 #include <faultline/recovery.hpp>
 
 #include "adapters/platform/system.hpp"
-#include "adapters/run/run_config.hpp"
+#include "deployment_config.hpp"
 #include "restarts.hpp"
 
 namespace faultline::runner {

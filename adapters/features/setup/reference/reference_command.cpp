@@ -10,9 +10,9 @@
 
 #include <map>
 
-#include "adapters/cli/commands.hpp"
 #include "adapters/description/keys.hpp"
 #include "adapters/features/campaign/ledger/keys.hpp"
+#include "adapters/features/setup/feature.hpp"
 #include "adapters/options/units.hpp"
 #include "environment.hpp"
 #include "finding_classes.hpp"

@@ -1,8 +1,8 @@
 // The verbs that need nothing of Linux, for any target.
 #include <faultline/simulate.hpp>
 
-#include "adapters/cli/commands.hpp"
 #include "repeat.hpp"
+#include "sim_commands.hpp"
 
 namespace faultline::cli {
 

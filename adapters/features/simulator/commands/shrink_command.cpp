@@ -13,11 +13,11 @@
 #include "adapters/cli/check/reading/guesses.hpp"
 #include "adapters/cli/check/reading/misreading.hpp"
 #include "adapters/cli/check/store_directory.hpp"
-#include "adapters/cli/commands.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/run/results/run_directory.hpp"
 #include "reports/properties/program_properties.hpp"
+#include "sim_commands.hpp"
 
 namespace faultline::cli {
 

@@ -9,10 +9,10 @@
 #include <thread>
 
 #include "adapters/cli/check/judge.hpp"
-#include "adapters/cli/commands.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
+#include "sim_commands.hpp"
 #include "simulated.hpp"
 
 namespace faultline::cli {

@@ -12,10 +12,10 @@
 #include <charconv>
 
 #include "adapters/cli/check/judge.hpp"
-#include "adapters/cli/commands.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "seeds.hpp"
+#include "sim_commands.hpp"
 #include "simulated.hpp"
 
 namespace faultline::cli {

@@ -4,7 +4,7 @@
 #include <faultline/system_event.hpp>
 #include <faultline/systems/description.hpp>
 
-#include "adapters/features/deployment/members/member_source.hpp"
+#include "member_report.hpp"
 
 namespace faultline::systems {
 

@@ -11,7 +11,7 @@
 
 namespace faultline::cli {
 
-std::vector<systems::Finding> examine_messages(live::Target& target) {
+std::vector<systems::Finding> findings_of_messages(live::Target& target) {
   using enum systems::Finding::State;
   const wire::Reader& reader = *runner::reader_of(target);
   // The setup has waited for an election and a write, whose commit the next heartbeat announces.

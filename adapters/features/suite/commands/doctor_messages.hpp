@@ -5,8 +5,7 @@
 
 namespace faultline::cli {
 
-// A few messages as they are read, what cannot be read, and the fields that seem to be misread.
-// REQUIRES: the target is set up with --messages, and the thread is in its client network.
-std::vector<systems::Finding> examine_messages(live::Target& target);
+// See MessagePort.
+std::vector<systems::Finding> findings_of_messages(live::Target& target);
 
 }  // namespace faultline::cli

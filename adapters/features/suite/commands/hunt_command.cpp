@@ -7,20 +7,20 @@
 #include <fmt/format.h>
 
 #include "adapters/cli/check/judge.hpp"
-#include "adapters/cli/commands.hpp"
 #include "adapters/cli/run/configure.hpp"
+#include "adapters/cli/run/features.hpp"
 #include "adapters/cli/targets/targets.hpp"
 #include "adapters/features/campaign/commands/preparation.hpp"
 #include "adapters/features/campaign/commands/print.hpp"
 #include "adapters/features/campaign/commands/tested_commit.hpp"
-#include "adapters/features/deployment/options/inventory.hpp"
 #include "adapters/features/guest/kernel.hpp"
+#include "adapters/features/suite/feature.hpp"
 #include "adapters/features/suite/hunt/hunt_engine.hpp"
 #include "adapters/features/suite/playing/playing.hpp"
+#include "adapters/features/suite/presets/episode_options.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/toml_text.hpp"
 #include "adapters/run/missing_faults.hpp"
-#include "adapters/run/sampling.hpp"
 #include "adapters/run/schedule_file.hpp"
 #include "known_option.hpp"
 #include "regressions.hpp"
@@ -110,9 +110,8 @@ Result<campaign::HuntOffer> offer_of(campaign::Matrix& matrix, const SavedFindin
   if (subject.offer.lack.empty()) offer.suite = enumerate_cases(campaign::choose_variants({}).value(), subject.offer);
   offer.suite_options = subject.options;
   offer.to_walks = subject.offer;
-  if (system.remote || (system.containers && system.containers->compose.empty())) offer.most_at_once = 1;
-  if (auto agreed = agree_to_inventory(config.value(), settings.value().flag("yes"), console); !agreed)
-    return agreed.error();
+  if (system.placement.exists_once) offer.most_at_once = 1;
+  if (auto agreed = confirm_run(config.value(), settings.value().flag("yes"), console); !agreed) return agreed.error();
   if (auto tried = try_logins(with_given_faults); !tried) return tried.error();
   if (auto built = config.value().is_deterministic ? deterministic::build_kernel_once(console) : Result<void>(); !built)
     return built.error();

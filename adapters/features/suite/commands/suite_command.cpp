@@ -4,10 +4,10 @@
 
 #include <fmt/format.h>
 
-#include "adapters/cli/commands.hpp"
 #include "adapters/cli/run/configure.hpp"
 #include "adapters/features/campaign/commands/preparation.hpp"
 #include "adapters/features/campaign/commands/tested_commit.hpp"
+#include "adapters/features/suite/feature.hpp"
 #include "adapters/features/suite/hunt/suite_engine.hpp"
 #include "adapters/features/suite/planning/suite_results.hpp"
 #include "adapters/platform/spelling.hpp"

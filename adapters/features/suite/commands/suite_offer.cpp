@@ -4,10 +4,11 @@
 
 #include <fmt/format.h>
 
+#include "adapters/cli/run/configure.hpp"
 #include "adapters/cli/targets/targets.hpp"
+#include "adapters/features/suite/presets/episode_options.hpp"
 #include "adapters/features/suite/presets/preset_options.hpp"
 #include "adapters/options/inheritance.hpp"
-#include "adapters/run/sampling.hpp"
 #include "history/base/phrases.hpp"
 #include "nemesis/suite/walks/walk.hpp"
 
@@ -24,7 +25,7 @@ std::string lack_of_system(const runner::RunConfig& config) {
       system.description ? !system.description->node.is_leaderless : !system.row->facts.is_one_server;
   if (!has_leader) return "the system elects no leader";
   if (hides_roles(system) && !system.description->messages.is_read) return std::string(suite::lack_of_roles);
-  if (system.remote || system.containers) return "the suite needs nodes that [node] start runs on this machine";
+  if (system.placement.make_machines) return "the suite needs nodes that [node] start runs on this machine";
   return config.is_deterministic ? "the suite does not run with --deterministic" : "";
 }
 
@@ -76,12 +77,12 @@ std::string lack_of_group(std::string group, const campaign::Options& given, con
                                 group == "disk" || group == "crash";
     if (!described->is_durable && restarts_nodes) return "the description says durable = false";
   }
-  if (config.system.maelstrom && (group == "membership" || group == "transfer"))
+  if (has_maelstrom_nodes(config.system) && (group == "membership" || group == "transfer"))
     return "Maelstrom's protocol has no request for that";
   if (lists(given, "without", group) || (given.contains("nemesis") && !lists(given, "nemesis", group)))
     return fmt::format("the fault {} is left out", group);
   if (given.contains("nemesis") || std::ranges::count(possible, group) > 0) return {};
-  if (config.system.maelstrom)
+  if (has_maelstrom_nodes(config.system))
     return "it needs nodes that keep their state on disk; then name " + group + " in --nemesis";
   return fmt::format("the system cannot take the fault {} with these options", group);
 }
@@ -142,7 +143,8 @@ campaign::SuiteOffer offer_to_suite(const campaign::Options& given, const runner
     offer.commit_index_lack = "[node] status has neither `commit` nor `applied`";
   if (!offer.group_lacks.contains(std::string(actions_package))) offer.compaction = snapshot_action(config);
   if (offer.compaction.empty()) offer.compaction_lack = "the system has no action named snapshot";
-  if (system.maelstrom) offer.snapshot_lack = offer.compaction_lack = "the snapshots of these nodes cannot be seen";
+  if (has_maelstrom_nodes(system))
+    offer.snapshot_lack = offer.compaction_lack = "the snapshots of these nodes cannot be seen";
   if (!runner::episode_options(config, {}).adds_without_vote) offer.learner_lack = "[membership] has no `promote`";
   offer.hides_roles = hides_roles(system);
   offer.hides_snapshots = described && described->node.status.value_or(systems::StatusDescription()).snapshot.empty();
@@ -154,7 +156,7 @@ campaign::SuiteOffer offer_to_suite(const campaign::Options& given, const runner
   offer.has_next_version = runner::drawing_of(config).versions > 1;
   if (!offer.has_next_version) offer.group_lacks["upgrade"] = "name the next version with --upgrade-to";
   if (!system.promises_rollback) offer.rollback_lack = "no rollback is promised; add --rollback";
-  if (system.maelstrom) offer.large_values_lack = "Maelstrom's values are numbers";
+  if (has_maelstrom_nodes(system)) offer.large_values_lack = "Maelstrom's values are numbers";
   if (described && described->client.largest_value == 0) offer.large_values_lack = "[client] has no largest-value";
   if (!given.contains("operation-timeout")) offer.client_timeout = config.operation_timeout;
   return offer;

@@ -9,6 +9,7 @@
 
 #include "adapters/cli/check/model_option.hpp"
 #include "adapters/cli/targets/targets.hpp"
+#include "adapters/features/suite/presets/episode_options.hpp"
 #include "adapters/options/inheritance.hpp"
 #include "adapters/run/model_program/command.hpp"
 #include "history/base/phrases.hpp"
@@ -35,7 +36,7 @@ std::string text_for_runs(const Settings& settings, std::string_view name) {
 std::vector<std::string> workloads_of(const runner::RunConfig& config) {
   std::vector<std::string> names;
   const auto& description = config.system.description;
-  if (config.proposed || config.system.maelstrom || (description && !description->knows_its_workloads))
+  if (config.proposed || has_maelstrom_nodes(config.system) || (description && !description->knows_its_workloads))
     return {std::string(config.workload.name)};
   const auto models = split(config.system.row->facts.models, '|');
   for (const WorkloadInfo& info : description ? std::span<const WorkloadInfo>(description->workloads) : workloads()) {

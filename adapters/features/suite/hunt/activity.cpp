@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "nemesis/suite/episodes/episode_sentence.hpp"
+#include "nemesis/episode_words.hpp"
 
 namespace faultline::campaign {
 namespace {

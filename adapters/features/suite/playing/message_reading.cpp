@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "adapters/features/suite/presets/episode_options.hpp"
 #include "adapters/live/gate/gate.hpp"
 
 namespace faultline::runner {
@@ -13,7 +14,7 @@ namespace {
 bool has_blind_action(const RunConfig& config) {
   const SystemConfig& system = config.system;
   if (!system.description || system.description->node.leader || system.description->node.shows_role()) return false;
-  if (system.is_running() || system.remote || system.containers || config.is_deterministic) return false;
+  if (!system.placement.is_default() || config.is_deterministic) return false;
   return std::ranges::any_of(system.description->actions, [&](const systems::Action& action) {
     const bool is_used = config.faults.has(std::string(actions_package)) || config.faults.has(action.name);
     return is_used && (action.on == "leader" || action.on == "follower");
@@ -54,21 +55,17 @@ class MessageReading final : public RunPart {
 
 }  // namespace
 
-bool plays_tests(const FaultConfig& faults) {
-  return faults.schedule && std::ranges::any_of(faults.schedule->episodes, &ComposedEpisode::is_scripted);
-}
-
 bool needs_gate(const RunConfig& config) {
-  return plays_tests(config.faults) || config.check.reads_messages || has_blind_action(config);
+  return config.faults.plays_tests() || config.check.reads_messages || has_blind_action(config);
 }
 
 Result<std::shared_ptr<wire::Reader>> open_reader(const RunConfig& config, const std::filesystem::path& run_directory) {
   const SystemConfig& system = config.system;
   wire::ReaderOptions options{.run_directory = run_directory};
   // The workloads with one key are those of gossip, whose messages are many.
-  const bool is_wanted = needs_gate(config) || (system.maelstrom && config.workload.only_key.empty());
-  if (system.maelstrom) {
-    options.settings.names = system.maelstrom->message_names;
+  const bool is_wanted = needs_gate(config) || (has_maelstrom_nodes(system) && config.workload.only_key.empty());
+  if (has_maelstrom_nodes(system)) {
+    options.settings.names = system.message_names;
     options.option_prefix = "--set maelstrom.";
   } else if (const auto& described = system.description) {
     options.settings = described->messages;

@@ -6,8 +6,6 @@
 
 namespace faultline::runner {
 
-// Whether the schedule has a walk or a test of the Raft suite.
-bool plays_tests(const FaultConfig& faults);
 // Whether the traffic between the nodes has to pass the gate, for a test of the suite or in order to be read.
 bool needs_gate(const RunConfig& config);
 // Null if the run reads no messages. Bad input: see wire::Reader::open().

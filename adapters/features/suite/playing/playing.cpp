@@ -3,8 +3,8 @@
 #include <deque>
 #include <faultline/addressed.hpp>
 
+#include "adapters/features/suite/presets/episode_options.hpp"
 #include "adapters/live/gate/gate.hpp"
-#include "adapters/run/sampling.hpp"
 #include "congestion.hpp"
 #include "message_reading.hpp"
 #include "nemesis/suite/player/player.hpp"
@@ -184,13 +184,13 @@ PlayedEpisodes play_episodes(const RunConfig& config, Generator workload, Played
       .first_election_limit = std::min<Duration>(config.system.recovery_limit, config.time_limit / 2)};
   options.takes_snapshots_often = is_tuned_for_suite(config.system) && !config.system.log_entries;
   const auto status = description ? description->node.status : std::nullopt;
-  const bool is_built_in = !description && !config.system.maelstrom;
+  const bool is_built_in = config.system.is_built_in();
   options.compares_digests = is_built_in || (status && !status->digest.empty());
   options.compares_members = is_built_in || (status && !status->members.empty());
   options.changes_members_directly = is_built_in;
   options.versions = drawing.versions;
   options.clock_promise = clock_promise_of(config.system);
-  if (takes_value_size(config.workload) && !config.system.maelstrom)
+  if (takes_value_size(config.workload) && !has_maelstrom_nodes(config.system))
     options.large_value_size = description ? description->client.largest_value : large_value_of_built_ins;
   // Until then it answers "unhealthy cluster".
   if (is_built_in && config.system.row->facts.name == "etcd")

@@ -34,7 +34,7 @@ std::unique_ptr<RunPart> play_episodes(LiveRun& run);
 
 // Whether the nodes get short timeouts and frequent snapshots for the Raft suite. The user's own flags may set others.
 inline bool is_tuned_for_suite(const SystemConfig& system) {
-  return !system.description && !system.maelstrom && system.server_flags.empty();
+  return system.is_built_in() && system.server_flags.empty();
 }
 
 // How long an episode keeps the leader away if no other is elected, and none is owed. That is enough to report it.

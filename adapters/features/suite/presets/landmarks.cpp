@@ -117,16 +117,17 @@ std::optional<Duration> longest_recovery(const History& history, std::size_t nod
   return longest;
 }
 
-Value landmarks_of(const RunConfig& config, const History& history, const RunInfo& run, const Observed& observed) {
+Value landmarks_of(const LiveRun& live, const History& history, const RunInfo& run) {
+  const RunConfig& config = live.config;
   Sightings all;
   add_log_lines(all, run, returns_in(history, run.nodes), config.time_limit);
-  for (const auto& [kind, count] : observed.file_calls) {
+  for (const auto& [kind, count] : live.file_calls) {
     const auto& [call, glob] = kind;
     if (!glob.empty())
       all[fmt::format("{} {}", action::to_string(call), glob)] = {
           Value::map({{"call", action::to_string(call)}, {"file", glob}}), count};
   }
-  if (observed.sees_leaders && run.leader_changes > 0)
+  if (live.sees_leaders && run.leader_changes > 0)
     all["election"] = {Value::map({{"role", "leader"}}), run.leader_changes + run.nodes};
   for (const SystemEvent& assertion : system_events(history, SystemEvent::Kind::reached)) {
     if (const std::string pattern = pattern_of_template(assertion.what); !pattern.empty())

@@ -11,16 +11,11 @@
 
 #include <faultline/report.hpp>
 
-#include "adapters/run/run_config.hpp"
+#include "adapters/run/live_run.hpp"
 
 namespace faultline::runner {
 
-struct Observed {
-  live::FileCalls file_calls;
-  bool sees_leaders = false;  // a decision can wait for an election
-};
-
-Value landmarks_of(const RunConfig& config, const History& history, const RunInfo& run, const Observed& observed);
+Value landmarks_of(const LiveRun& live, const History& history, const RunInfo& run);
 
 // The longest time from a kill to a successful write. If the kill left no majority, the time counts from the restart.
 std::optional<Duration> longest_recovery(const History& history, std::size_t nodes);

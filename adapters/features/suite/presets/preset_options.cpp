@@ -1,22 +1,24 @@
 #include "preset_options.hpp"
 
 #include <faultline/formats.hpp>
-#include <faultline/online.hpp>
 #include <faultline/swarm.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
 
+#include "adapters/cli/run/configure.hpp"
 #include "adapters/cli/targets/targets.hpp"
+#include "adapters/features/suite/playing/suite_run.hpp"
+#include "adapters/features/suite/presets/episode_options.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/run/missing_faults.hpp"
 #include "adapters/run/refusals.hpp"
-#include "adapters/run/sampling.hpp"
 #include "adapters/run/schedule_file.hpp"
 #include "history/base/amounts.hpp"
 #include "nemesis/suite/episodes/sampler.hpp"
 #include "nemesis/suite/episodes/words.hpp"
+#include "workloads/maelstrom/workloads.hpp"
 
 namespace faultline::cli {
 namespace {
@@ -41,7 +43,7 @@ void sample_size(Settings& settings, const std::optional<Described>& described) 
   if (settings.given("inventory") || target_row(settings).facts.is_one_server) return;
   if (!described)
     return sample_if_open(settings, "nodes", {"3", "3", "3", settings.text("workload") == "mvcc" ? "1" : "5"});
-  if (described->containers) return;
+  if (!described->placement.is_default()) return;
   if (described->system.sizes.empty()) {
     // Many a small Raft cannot elect a leader alone, so one node is sampled only where `nodes` lists it.
     const bool treats_nodes_alike = described->system.least_nodes == 1 && described->system.node.roles.empty();
@@ -112,7 +114,8 @@ bool is_among(std::string_view name, std::initializer_list<std::string_view> nam
 bool is_promised(const runner::RunConfig& config, const std::string& group) {
   const runner::SystemConfig& system = config.system;
   // Most of Maelstrom's nodes keep their state in memory.
-  if (system.maelstrom && !is_among(group, {"partition", "directed", "pause", "clog", "packet", "load"})) return false;
+  if (has_maelstrom_nodes(system) && !is_among(group, {"partition", "directed", "pause", "clog", "packet", "load"}))
+    return false;
   const bool is_durable = system.fsync == "always" && (!system.description || system.description->is_durable);
   if (!is_durable && is_among(group, {"power", "slow-sync", "crash", "disk"})) return false;
   // A lease is a promise about time.
@@ -125,10 +128,11 @@ bool is_promised(const runner::RunConfig& config, const std::string& group) {
 // As far as that does not depend on the machine.
 bool suits_system(const Settings& settings, const runner::RunConfig& config, const std::string& group) {
   const runner::SystemConfig& system = config.system;
+  const bool is_remote = !system.placement.is_this_machine;
   // What else other machines can do is known only once they are reached.
-  if (system.remote && !is_among(group, {"partition", "kill", "pause", "rolling", actions_package})) return false;
+  if (is_remote && !is_among(group, {"partition", "kill", "pause", "rolling", actions_package})) return false;
   if (system.nodes < 3 && is_among(group, {"membership", "wipe"})) return false;
-  if (system.nodes == 1 && is_on_links(group) && !system.remote) return false;
+  if (system.nodes == 1 && is_on_links(group) && !is_remote) return false;
   if (!system.description) return group != "upgrade" || !system.upgrades.empty();
   // An action of a description is sampled once, under the group `actions`.
   return !is_built_in_action(group) && !lines_for(*system.description, group) &&
@@ -151,6 +155,18 @@ Result<void> note_missing_faults(const Settings& settings, runner::RunConfig& co
     config.faults.missing.push_back(fault);
   }
   return {};
+}
+
+// Of --experience; empty without it.
+Result<composed::Experience> experience_in(const Settings& settings) {
+  if (!settings.given("experience")) return composed::Experience();
+  const auto text = read_file(settings.text("experience"));
+  const auto state = text ? parse_json(text.value()) : text.error();
+  if (state && state.value().get("episodes").is_map())
+    return composed::Experience::from_value(state.value().get("episodes"));
+  return Error::bad_input(fmt::format("--experience {}: {}", settings.text("experience"),
+                                      state ? "it has no episodes" : state.error().message),
+                          "name the hunt.json of a hunt");
 }
 
 // An aim adds decisions, so it goes with patterns, or with the outlines of episodes whose parts are pinned.
@@ -184,25 +200,53 @@ Result<Schedule> sample_schedule(const Settings& settings, EpisodeOptions option
   return schedule && preset.aim ? with_aim(std::move(schedule).value(), *preset.aim, options) : schedule;
 }
 
+Result<void> sample_faults(Settings& settings, runner::RunConfig& config, const PresetGroups& groups,
+                           Console& console) {
+  if (auto noted = note_missing_faults(settings, config, groups); !noted) return noted;
+  const auto recipe = parse_recipe(join(settings.list("episode"), ","));
+  if (!recipe) return Error::bad_input("--episode: " + recipe.error().message, recipe.error().remedy);
+  runner::PresetOptions preset{.groups = groups.possible,
+                               .recovery_time = settings.optional_duration("recovery-time"),
+                               .aim = {},
+                               .election_time = settings.optional_duration("election-time"),
+                               .recipe = recipe.value()};
+  for (const std::string& group : settings.list("without")) std::erase(preset.groups, group);
+  if (settings.given("aim")) {
+    const auto value = parse_json(settings.text("aim"));
+    const auto aim = value ? aim_from_value(value.value()) : value.error();
+    if (!aim) return Error::bad_input("--aim: " + aim.error().message, aim.error().remedy);
+    preset.aim = aim.value();
+  }
+  const EpisodeOptions options = runner::episode_options(config, preset);
+  auto schedule = sample_schedule(settings, options, preset);
+  if (!schedule) return schedule.error();
+  for (Decision& decision : schedule.value().decisions) {
+    if (!options.drawing.has_leader) decision.fault = without_roles(std::move(decision.fault));
+  }
+  if (config.mvcc) schedule.value().election_time = options.election_time;
+  RecipeSpace& space = config.find<runner::SuiteRun>()->recipe_space;
+  space = recipe_space(options);
+  note_impossible_words(options, space, console);
+  if (!schedule.value().episodes.empty() && !settings.given("online") && !config.is_deterministic &&
+      can_check_online(settings)) {
+    settings.set("online", "true");
+    config.check.is_online = true;
+  }
+  config.faults.packages = runner::packages_of(schedule.value());
+  if (config.faults.packages.empty() && settings.text("preset") != "none")
+    return Error::bad_input(
+        fmt::format("--preset {}: {} supports none of its faults here", settings.text("preset"), config.system.name),
+        "choose another preset, or name the faults with --nemesis");
+  config.faults.schedule = std::move(schedule).value();
+  config.faults.is_sampled = true;
+  settings.set("nemesis", config.faults.packages.empty() ? "none" : join(config.faults.packages, ","));
+  for (const char* name : option_names("preset", "without", "recovery-time", "election-time", "episode", "episodes",
+                                       "experience", "aim", "actions"))
+    settings.unset(name);
+  return {};
+}
+
 }  // namespace
-
-Result<composed::Experience> experience_in(const Settings& settings) {
-  if (!settings.given("experience")) return composed::Experience();
-  const auto text = read_file(settings.text("experience"));
-  const auto state = text ? parse_json(text.value()) : text.error();
-  if (state && state.value().get("episodes").is_map())
-    return composed::Experience::from_value(state.value().get("episodes"));
-  return Error::bad_input(fmt::format("--experience {}: {}", settings.text("experience"),
-                                      state ? "it has no episodes" : state.error().message),
-                          "name the hunt.json of a hunt");
-}
-
-bool can_check_online(const Settings& run) {
-  const WorkloadInfo workload = find_workload(run.text("workload")).value();
-  const std::string level = run.text("consistency");
-  return workload.objects != Objects::revisions && (level.empty() || level == "linearizable") &&
-         OnlineChecker::make(workload.model, {}).ok();
-}
 
 Result<void> sample_settings(Settings& settings) {
   if (settings.given("endpoints"))
@@ -244,48 +288,22 @@ PresetGroups groups_of_preset(const Settings& settings, const runner::RunConfig&
   return groups;
 }
 
-Result<void> sample_faults(Settings& settings, runner::RunConfig& config, const PresetGroups& groups,
-                           Console& console) {
-  if (auto noted = note_missing_faults(settings, config, groups); !noted) return noted;
-  const auto recipe = parse_recipe(join(settings.list("episode"), ","));
-  if (!recipe) return Error::bad_input("--episode: " + recipe.error().message, recipe.error().remedy);
-  runner::PresetOptions preset{.groups = groups.possible,
-                               .recovery_time = settings.optional_duration("recovery-time"),
-                               .aim = {},
-                               .election_time = settings.optional_duration("election-time"),
-                               .recipe = recipe.value()};
-  for (const std::string& group : settings.list("without")) std::erase(preset.groups, group);
-  if (settings.given("aim")) {
-    const auto value = parse_json(settings.text("aim"));
-    const auto aim = value ? aim_from_value(value.value()) : value.error();
-    if (!aim) return Error::bad_input("--aim: " + aim.error().message, aim.error().remedy);
-    preset.aim = aim.value();
+Result<void> choose_faults_of_preset(RunRequest& request, runner::RunConfig& config) {
+  Settings& settings = request.settings;
+  const auto groups = request.names_faults ? PresetGroups{config.faults.packages} : groups_of_preset(settings, config);
+  if (auto settled = settle_fault_keys(settings, groups.possible, false, false); !settled) return settled;
+  if (request.names_faults && !config.is_deterministic) {
+    if (auto possible = runner::refuse_impossible(config); !possible) return possible;
   }
-  const EpisodeOptions options = runner::episode_options(config, preset);
-  auto schedule = sample_schedule(settings, options, preset);
-  if (!schedule) return schedule.error();
-  for (Decision& decision : schedule.value().decisions) {
-    if (!options.drawing.has_leader) decision.fault = without_roles(std::move(decision.fault));
+  if (const auto experience = experience_in(settings))
+    config.faults.expected_unseen_writes = experience.value().unseen_writes;
+  if (auto sampled = sample_faults(settings, config, groups, request.console); !sampled) return sampled;
+  drop_fault_keys(settings);
+  // In run.toml the key would ask for power losses that the schedule does not have.
+  if (!config.faults.has("power")) {
+    settings.unset_nemesis_parameter("power.mechanism");
+    config.faults.uses_disk_images = false;
   }
-  if (config.mvcc) schedule.value().election_time = options.election_time;
-  config.faults.recipe_space = recipe_space(options);
-  note_impossible_words(options, config.faults.recipe_space, console);
-  if (!schedule.value().episodes.empty() && !settings.given("online") && !config.is_deterministic &&
-      can_check_online(settings)) {
-    settings.set("online", "true");
-    config.check.is_online = true;
-  }
-  config.faults.packages = runner::packages_of(schedule.value());
-  if (config.faults.packages.empty() && settings.text("preset") != "none")
-    return Error::bad_input(
-        fmt::format("--preset {}: {} supports none of its faults here", settings.text("preset"), config.system.name),
-        "choose another preset, or name the faults with --nemesis");
-  config.faults.schedule = std::move(schedule).value();
-  config.faults.is_sampled = true;
-  settings.set("nemesis", config.faults.packages.empty() ? "none" : join(config.faults.packages, ","));
-  for (const char* name : option_names("preset", "without", "recovery-time", "election-time", "episode", "episodes",
-                                       "experience", "aim", "actions"))
-    settings.unset(name);
   return {};
 }
 

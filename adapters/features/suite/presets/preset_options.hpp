@@ -2,17 +2,11 @@
 #pragma once
 
 #include "adapters/cli/console.hpp"
+#include "adapters/cli/run/feature_hooks.hpp"
 #include "adapters/options/settings.hpp"
 #include "adapters/run/run_config.hpp"
-#include "nemesis/suite/episodes/experience.hpp"
 
 namespace faultline::cli {
-
-// Of --experience; empty without it.
-Result<composed::Experience> experience_in(const Settings& settings);
-
-// Whether the online check can end the run at its first finding.
-bool can_check_online(const Settings& run);
 
 // Samples the description's parameters, the number of nodes and the load, as far as the user has not given them.
 Result<void> sample_settings(Settings& settings);
@@ -24,7 +18,7 @@ struct PresetGroups {
 };
 PresetGroups groups_of_preset(const Settings& settings, const runner::RunConfig& config);
 
-// Gives `config` its schedule, and `settings` the options that repeat it without the preset.
-Result<void> sample_faults(Settings& settings, runner::RunConfig& config, const PresetGroups& groups, Console& console);
+// Gives `config` its schedule, and the request the options that repeat it without the preset.
+Result<void> choose_faults_of_preset(RunRequest& request, runner::RunConfig& config);
 
 }  // namespace faultline::cli

@@ -3,14 +3,17 @@
 // Thread rules: see Target and LocalCluster, whose threads call the functions of a SystemControl.
 #pragma once
 
+#include <faultline/live/access.hpp>
 #include <faultline/live/local_cluster.hpp>
 #include <faultline/live/target.hpp>
 #include <faultline/live/target_row.hpp>
 #include <faultline/workload.hpp>
 
-#include "adapters/features/deployment/members/running_target.hpp"
-
 namespace faultline::live {
+
+// Machines that must first be reached call it once can() has their answers, before any service is touched. Their open()
+// fails with its error.
+using OnReached = std::function<Result<void>(const Machines&)>;
 
 // What a run asks of a system; each takes what it has.
 struct TargetOptions {
@@ -41,6 +44,7 @@ struct TargetOptions {
   std::vector<std::string> server_flags = {};           // the user's own, after all others
   std::optional<std::uint64_t> catch_up_entries = {};   // that the log keeps after a snapshot
   std::map<std::string, std::string> environment = {};  // see LocalClusterOptions
+  OnReached on_reached = {};
 };
 
 // What all targets on a LocalCluster share. The derived class makes the cluster, and tears it down while its callbacks still work.

@@ -1,7 +1,6 @@
 // TargetRow: all that the command line and campaigns know of a built-in system: its facts, and how a Target of it is made.
 //
-// Constant data. Each system has its row in the row.hpp of its folder, and adapters/options/catalogue.hpp lists the rows. Lists of
-// words are separated by '|', and their first is the default.
+// Constant data. adapters/options/catalogue.hpp lists the rows. Lists of words are separated by '|', and their first is the default.
 #pragma once
 
 #include <memory>
@@ -20,11 +19,10 @@ namespace faultline::live {
 
 struct Target;
 struct TargetOptions;
-class RunningTarget;
-struct EndpointsOptions;
 
 struct TargetFacts {
   std::string_view name;     // as in --target
+  std::string_view feature;  // that starts it; empty: the core does
   std::string_view program;  // its daemon
   std::string_view package;  // of Debian, that has the program; empty: it is built with faultline and lies beside it
   bool is_optional = true;   // whether an installation of faultline is whole without that package
@@ -34,7 +32,9 @@ struct TargetFacts {
   bool is_one_server = false;  // on this machine, in one version
   bool changes_members = false;
   bool reads_wall_clock = true;
-  bool is_simulated = false;  // `faultline sim` runs it, too
+  bool is_simulated = false;     // `faultline sim` runs it, too
+  bool infers_status = false;    // A node's role and term are known only from its messages.
+  bool may_lack_leader = false;  // so a failover is expected only if the user has given it a limit
 
   // Of a cluster that is already running.
   std::string_view speaks_as;  // the target whose protocol it has; empty: its own
@@ -62,9 +62,7 @@ struct Symptom {
 
 struct TargetRow {
   TargetFacts facts;
-  std::unique_ptr<Target> (*start)(TargetOptions options);
-  // Null: only as `speaks_as` says, or not at all. Bad input: URLs or certificates that cannot be used.
-  Result<std::unique_ptr<RunningTarget>> (*reach)(EndpointsOptions options) = nullptr;
+  std::unique_ptr<Target> (*start)(TargetOptions options) = nullptr;  // null: its feature makes the target
   // Checks what the system's replies promise beyond the workload's model, on the read path `reads`. Null: nothing.
   std::vector<SystemEvent> (*check_replies)(const History& history, std::string_view reads) = nullptr;
   std::span<const LogCounter> counters = {};

@@ -162,7 +162,7 @@ class Containers(WithOwnPodman):
         self.sh(f'''mkdir -p tree/.ci tree/build/container/quick/bin 'my work' bin tree/{{history,checker,workloads,nemesis,reports,adapters,.cmake}}
             cp {ROOT}/faultline tree; cp {ROOT}/.ci/{{in-container,packages}} tree/.ci; touch tree/CMake{{Lists.txt,Presets.json}}
             printf '#!/bin/sh\\n' | install /dev/stdin tree/.ci/install
-            cp {FAULTLINE} {FAULTLINE.parent}/raftd tree/build/container/quick/bin; touch -d tomorrow tree/build/container/quick/.built-{{faultline,raftd}}
+            cp {FAULTLINE} {FAULTLINE.parent}/{{raftd,faultline-agent}} tree/build/container/quick/bin; touch -d tomorrow tree/build/container/quick/.built-{{faultline,raftd,faultline-agent}}
             p="/bin/sh $(type -P bash env rm find grep readlink dirname dpkg-query ip nft)"
             mkdir -p empty/{{tmp,run,var/lib/apt/lists}}; ln -s /run empty/var/run
             {{ tar -ch $p $(ldd $p tree/build/container/quick/bin/* | grep -o " /lib[^ ]*\\|/lib64[^ ]*" | sort -u) -f base.tar; tar -rf base.tar -C empty .; }}

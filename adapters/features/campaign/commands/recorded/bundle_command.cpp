@@ -1,8 +1,8 @@
 // faultline bundle: hands a failing live run to triage::write_bundle(), and prints the result.
 #include <faultline/formats.hpp>
 
-#include "adapters/cli/commands.hpp"
 #include "adapters/features/campaign/commands/reproduce/conversion.hpp"
+#include "adapters/features/campaign/feature.hpp"
 #include "adapters/features/campaign/triage/bundle/bundle.hpp"
 #include "adapters/features/simulator/commands/simulated.hpp"
 

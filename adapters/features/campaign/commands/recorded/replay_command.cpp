@@ -10,11 +10,11 @@
 #include <utility>
 
 #include "adapters/cli/check/judge.hpp"
-#include "adapters/cli/commands.hpp"
 #include "adapters/cli/targets/targets.hpp"
 #include "adapters/features/campaign/commands/reproduce/confirm.hpp"
 #include "adapters/features/campaign/commands/reproduce/conversion.hpp"
 #include "adapters/features/campaign/commands/reproduce/tested_system.hpp"
+#include "adapters/features/campaign/feature.hpp"
 #include "adapters/features/campaign/triage/replay.hpp"
 #include "adapters/features/simulator/commands/repeat.hpp"
 #include "adapters/features/simulator/commands/seeds.hpp"

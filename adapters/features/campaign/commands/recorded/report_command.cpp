@@ -1,8 +1,8 @@
 // faultline report: judges a run directory again and writes all its pages anew.
 #include "adapters/cli/check/judge.hpp"
-#include "adapters/cli/commands.hpp"
 #include "adapters/cli/run/configure.hpp"
 #include "adapters/features/campaign/commands/reproduce/conversion.hpp"
+#include "adapters/features/campaign/feature.hpp"
 #include "adapters/features/campaign/triage/finding_file.hpp"
 #include "adapters/features/simulator/commands/repeat.hpp"
 #include "adapters/features/simulator/commands/simulated.hpp"

@@ -2,7 +2,6 @@
 
 #include "adapters/cli/run/configure.hpp"
 #include "adapters/cli/targets/targets.hpp"
-#include "adapters/features/suite/presets/preset_options.hpp"
 
 namespace faultline::cli {
 
@@ -19,7 +18,7 @@ triage::RecordedOptions to_recorded(Settings run) {
           .out = run.given("out") ? run.text("out") : "",
           .parameters = run.parameters(),
           .is_deterministic = config->is_deterministic,
-          .has_endpoints = config->system.is_running(),
+          .has_endpoints = !config->system.access.urls.empty(),
           .can_check_online = can_check_online(run),
           .description = run.is_described() ? run.description_path() : "",
           .model_program = run.text("model-program"),
@@ -40,8 +39,7 @@ Result<triage::RecordedOptions> read_run_options(const std::filesystem::path& fi
 
 std::size_t trials_at_once(const Settings& run, const Settings& asked) {
   const auto described = described_by(run);
-  const bool has_containers = described && described.value() && described.value()->containers;
-  const bool exists_once = has_containers && described.value()->containers->compose.empty();
+  const bool exists_once = described && described.value() && described.value()->placement.exists_once;
   if (exists_once || run.given("inventory") || run.given("endpoints")) return 1;
   if (asked.given("parallel")) return std::max<std::size_t>(1, asked.number("parallel"));
   // A live run mostly waits, while a deterministic one keeps a core busy.

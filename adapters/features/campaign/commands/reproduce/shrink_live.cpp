@@ -5,11 +5,10 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "adapters/cli/commands.hpp"
 #include "adapters/features/campaign/commands/recorded/exact_replay.hpp"
+#include "adapters/features/campaign/feature.hpp"
 #include "adapters/features/campaign/triage/finding_file.hpp"
 #include "adapters/features/campaign/triage/live_shrinker.hpp"
-#include "adapters/features/deployment/options/deployment_options.hpp"
 #include "adapters/features/guest/kernel.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/read_file.hpp"
@@ -17,6 +16,7 @@
 #include "adapters/run/schedule_file.hpp"
 #include "conversion.hpp"
 #include "reports/words.hpp"
+#include "strikes.hpp"
 
 namespace faultline::cli {
 namespace {

@@ -4,11 +4,11 @@
 
 #include <fmt/format.h>
 
-#include "adapters/features/deployment/options/deployment_options.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "conversion.hpp"
+#include "strikes.hpp"
 
 namespace faultline::cli {
 namespace {

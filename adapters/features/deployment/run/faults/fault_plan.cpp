@@ -89,7 +89,7 @@ std::vector<std::string> fault_lines(const RunConfig& config, const std::string&
 
 std::string fault_plan(const RunConfig& config) {
   const FaultConfig& faults = config.faults;
-  const live::remote::RemoteOptions hosts = config.deployment.hosts.value_or(live::remote::RemoteOptions());
+  const live::remote::RemoteOptions hosts = deployment_of(config).hosts.value_or(live::remote::RemoteOptions());
   std::vector<std::string> lines = fault_lines(config, route_text(hosts.via));
   if (!hosts.via.runtime.empty()) lines.push_back(sidecar_text(hosts.via));
   const auto table = hosts.inventory.targets.find(hosts.target);
@@ -102,7 +102,7 @@ std::string fault_plan(const RunConfig& config) {
   if (faults.clock_skew || slows_monotonic_clock(faults) ||
       (faults.schedule && std::ranges::any_of(faults.schedule->decisions, is_risky_skew)))
     lines.emplace_back("RISK: this skew, or its end, can expire your application's leases and so delete its keys.");
-  if (config.deployment.allows_quorum_loss)
+  if (deployment_of(config).allows_quorum_loss)
     lines.emplace_back("RISK: the cluster may lose its quorum (--allow-quorum-loss).");
   lines.emplace_back("If Faultline or its connection ends, each host still ends a fault at its time.");
   if (faults.has("pause") || faults.has("kill"))

@@ -3,7 +3,7 @@
 
 #include <faultline/live/member_hosts.hpp>
 
-#include "adapters/run/run_config.hpp"
+#include "adapters/features/deployment/run/deployment_config.hpp"
 
 namespace faultline::runner {
 

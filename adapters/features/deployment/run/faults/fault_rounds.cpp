@@ -175,7 +175,7 @@ Result<void> check_faults_in_place(const RunConfig& config) {
   if (faults.has_episodes())
     return Error::bad_input("a schedule of episodes cannot be used with --endpoints",
                             "let faultline start the cluster");
-  const bool has_sidecars = config.deployment.hosts && !config.deployment.hosts->via.runtime.empty();
+  const bool has_sidecars = deployment_of(config).hosts && !deployment_of(config).hosts->via.runtime.empty();
   for (const std::string& group : faults.packages) {
     if (has_sidecars && group != "partition" && group != "clock")
       return Error::bad_input(
@@ -232,7 +232,7 @@ Result<FaultRound> plan_round(const RunConfig& config, std::size_t number,
   if (!planned) return planned;
   FaultRound& round = planned.value();
   round.untouched = untouched_voters(round, voters);
-  if (round.untouched.size() >= quorum(voters.size()) || config.deployment.allows_quorum_loss) return planned;
+  if (round.untouched.size() >= quorum(voters.size()) || deployment_of(config).allows_quorum_loss) return planned;
   const std::string which = schedule ? "the faults from " + to_text(round.not_before) + " on" : "a fault";
   return Error::environment(
       fmt::format("{} would leave only {} of {} voters connected and untouched; --allow-quorum-loss accepts that",

@@ -3,7 +3,8 @@
 // A round is a set of faults that overlap. Each begins on a healthy cluster, and is followed by a quiet one.
 #pragma once
 
-#include "adapters/run/run_config.hpp"
+#include "adapters/features/deployment/members/running_target.hpp"
+#include "adapters/features/deployment/run/deployment_config.hpp"
 
 namespace faultline::runner {
 

@@ -18,7 +18,7 @@ Result<std::string> survey_through(const RunConfig& config, live::RunningTarget&
   const auto members = list_healthy_members(target);
   if (!members) return members.error();
   if (auto allowed = check_all_rounds(config, members.value()); !allowed) return allowed.error();
-  const auto note = config.deployment.hosts.value_or(live::remote::RemoteOptions()).note;
+  const auto note = deployment_of(config).hosts.value_or(live::remote::RemoteOptions()).note;
   has_tried_hosts = true;
   const auto hosts = reach_hosts(config, target, members.value(), {}, note);
   if (!hosts) return hosts.error();
@@ -48,14 +48,15 @@ Result<std::unique_ptr<live::remote::MemberHosts>> reach_hosts(const RunConfig& 
                                                                const std::vector<live::RunningMember>& members,
                                                                const std::filesystem::path& logs,
                                                                const std::function<void(const std::string&)>& note) {
-  live::remote::MemberHostsOptions options{.remote = config.deployment.hosts.value_or(live::remote::RemoteOptions()),
-                                           .members = members,
-                                           .kinds = {config.faults.packages.begin(), config.faults.packages.end()},
-                                           .is_member_at = std::bind_front(&live::RunningTarget::is_member_at, &target),
-                                           .log_patterns = live::LogPatterns(),
-                                           .logs = logs,
-                                           .proves_by_key = !config.system.is_described,
-                                           .is_survey = logs.empty()};
+  live::remote::MemberHostsOptions options{
+      .remote = deployment_of(config).hosts.value_or(live::remote::RemoteOptions()),
+      .members = members,
+      .kinds = {config.faults.packages.begin(), config.faults.packages.end()},
+      .is_member_at = std::bind_front(&live::RunningTarget::is_member_at, &target),
+      .log_patterns = live::LogPatterns(),
+      .logs = logs,
+      .proves_by_key = !config.system.is_described,
+      .is_survey = logs.empty()};
   options.remote.note = note;
   // Without `awaits-restart`, for which the supervisor would kill a member.
   if (const auto& described = config.system.description)

@@ -6,32 +6,11 @@
 #include <faultline/live/cluster_target.hpp>
 #include <faultline/systems/description.hpp>
 
-#include "adapters/features/deployment/members/running_target.hpp"
-
 namespace faultline::systems {
-
-// A completion has this field if its request was redirected to a URL without a path, and kept its own.
-inline constexpr const char* pathless_location_field = "pathless_location";
-
-// What the command line knows of every described system.
-inline constexpr live::TargetRow row{.facts = {.name = "described", .password_variable = "FAULTLINE_PASSWORD"},
-                                     .start = nullptr};
 
 // REQUIRES: the description has `start`, or options.machines know how nodes start.
 std::unique_ptr<live::Target> make_target(Description system, live::TargetOptions options,
                                           const WorkloadInfo& workload);
-
-struct Visit {
-  live::EndpointsOptions endpoints;
-  std::filesystem::path run_directory;
-  std::size_t concurrency = 1;
-  std::function<bool()> is_stopping;
-};
-// Bad input: TLS or a user that the system's client would ignore.
-Result<void> check_access(const Description& system, const live::EndpointsOptions& endpoints);
-// A cluster that is already running. Bad input: URLs or certificates that cannot be used, a client that needs more than their addresses.
-Result<std::unique_ptr<live::Target>> reach_target(Description system, const Visit& visit,
-                                                   const WorkloadInfo& workload);
 
 struct Finding {
   enum class State : std::uint8_t { ok, degraded, wrong };

@@ -72,7 +72,9 @@ TEST(FaultsInPlace, ARoundIsRefusedExactlyIfBruteForceFindsNoUntouchedMajority) 
     EXPECT_EQ(check_all_rounds(config, members).ok(), has_majority);
     outcomes.insert(has_majority);
 
-    config.deployment.allows_quorum_loss = true;
+    const auto deployment = std::make_shared<Deployment>();
+    deployment->plan.allows_quorum_loss = true;
+    config.extensions.push_back(deployment);
     const Nodes untouched = plan_round(config, 0, members).value().untouched;
     EXPECT_EQ(untouched.size(), most);
     EXPECT_TRUE(is_untouched(untouched, grudge, paused));

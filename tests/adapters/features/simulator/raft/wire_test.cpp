@@ -1,4 +1,4 @@
-#include "adapters/raft/kv/wire.hpp"
+#include "adapters/features/simulator/raft/wire.hpp"
 
 #include <gtest/gtest.h>
 

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
+#include <faultline/live/cluster_target.hpp>
 #include <faultline/live/inventory.hpp>
 #include <faultline/live/leftovers.hpp>
-#include <faultline/live/machines.hpp>
 
 namespace faultline::live::remote {
 
@@ -36,8 +36,7 @@ struct RemoteOptions {
   std::size_t more_ports = 0;  // see NetworkNeeds
   // The nodes are members of a running cluster: their addresses are no ssh aliases, and any login but root uses sudo.
   bool are_members = false;
-  // Machines::open() calls it once can() has the hosts' answers, before any service is touched, and fails with its error.
-  std::function<Result<void>(const Machines&)> on_reached = {};
+  OnReached on_reached = {};
   Via via = {};
 };
 

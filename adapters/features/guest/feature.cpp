@@ -1,0 +1,84 @@
+#include "feature.hpp"
+
+#include "adapters/cli/run/configure.hpp"
+#include "adapters/cli/run/feature_hooks.hpp"
+#include "adapters/run/extension.hpp"
+#include "guest.hpp"
+#include "guest_options.hpp"
+#include "kernel.hpp"
+
+namespace faultline::cli {
+namespace {
+
+using runner::RunConfig;
+
+// What reaches out of the guest, or what its kernel lacks.
+Result<void> refuse_outside_guest(const RunConfig& config) {
+  const auto refuse = [](const std::string& what) {
+    return Error::bad_input("--deterministic cannot be used with " + what, "remove one of them");
+  };
+  const runner::Placement& placement = config.system.placement;
+  constexpr const char* outside = ": virtual time does not extend outside the guest";
+  if (!placement.is_this_machine) return refuse(placement.name + outside);
+  if (!config.faults.marks.empty()) return refuse(std::string("--mark") + outside);
+  if (!placement.is_default()) return refuse(placement.name + ": the guest has no runtime for them");
+  if (config.faults.uses_disk_images) return refuse("disk images: the guest has no block devices");
+  if (config.faults.packets == live::PacketMechanism::netem) return refuse("netem, which the guest lacks");
+  return {};
+}
+
+Result<runner::FinishedRun> execute_in_guest(deterministic::GuestRun guest, const RunConfig& config,
+                                             const RunDirectory& directory, Progress& console) {
+  if (config.faults.schedule) guest.schedule = directory.file(runner::given_schedule_file);
+  auto versions = deterministic::run_in_guest(guest, directory.path(), console);
+  if (!versions) return versions.error();
+  if (const auto& description = config.system.description) versions.value()["system"] = description->file;
+  auto run = conclude_recorded(config, directory, console, versions.value());
+  if (run && !run.value().outcome.findings.empty()) {
+    if (auto kept = deterministic::keep_kernel_in(directory.path()); !kept) console.error(kept.error().to_string());
+  }
+  return run;
+}
+
+struct RunInGuest final : runner::RunExtension {
+  Result<void> prepare(const RunConfig& config, Progress& console) const override {
+    const auto possible = refuse_outside_guest(config);
+    return possible ? deterministic::build_kernel_once(console) : possible;
+  }
+
+  std::optional<Result<runner::FinishedRun>> execute(const RunConfig& config, const RunDirectory& directory,
+                                                     Progress& console) const override {
+    return execute_in_guest(guest, config, directory, console);
+  }
+
+  deterministic::GuestRun guest;
+};
+
+struct GuestHooks final : FeatureHooks {
+  Result<void> settle_options(RunRequest& request) const override {
+    if (request.settings.flag("deterministic")) deterministic::ask_launcher_for_guest();
+    return {};
+  }
+
+  Result<void> finish(RunRequest& request, RunConfig& config) const override {
+    if (!config.is_deterministic) return {};
+    if (auto settled = settle_deterministic(request.settings, config); !settled) return settled;
+    drop_fault_keys(request.settings);
+    const auto extension = std::make_shared<RunInGuest>();
+    extension->guest = guest_run_of(request.settings, config);
+    config.extensions.push_back(extension);
+    return {};
+  }
+};
+
+std::optional<int> run_as_guest_init(int argc, char** argv) {
+  return deterministic::is_guest_init(argc, argv) ? std::optional(deterministic::guest_main()) : std::nullopt;
+}
+
+}  // namespace
+
+Feature guest_feature() {
+  return {.name = "guest", .hooks = std::make_shared<GuestHooks>(), .start = run_as_guest_init};
+}
+
+}  // namespace faultline::cli

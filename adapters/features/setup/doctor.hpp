@@ -1,0 +1,32 @@
+// The parts of `faultline doctor` that other features use or supply.
+#pragma once
+
+#include <faultline/live/leftovers.hpp>
+#include <faultline/systems/target.hpp>
+
+#include "adapters/cli/console.hpp"
+
+namespace faultline::cli {
+
+struct Ability {
+  std::string name, state, enables, remedy;  // state: ok, degraded, missing
+};
+
+// These print the result, and return the exit code.
+int print_abilities(const std::vector<Ability>& abilities, Console& console);
+int print_healed(const Result<live::HealedLeftovers>& healed, Console& console);
+
+struct MessageExamination {
+  std::vector<systems::Finding> findings;
+  bool has_read_any = false;
+};
+
+// The feature `suite` implements this.
+struct MessagePort {
+  virtual ~MessagePort() = default;
+  // A few messages as they are read, what cannot be read, and the fields that seem to be misread.
+  // REQUIRES: the target is set up with --messages, and the thread is in its client network.
+  virtual MessageExamination examine_messages(live::Target& target) const = 0;
+};
+
+}  // namespace faultline::cli

@@ -1,0 +1,13 @@
+// The feature `suite`: the Raft suite, hunts, presets, and the reading of the messages between nodes.
+#pragma once
+
+#include "adapters/cli/commands.hpp"
+
+namespace faultline::cli {
+
+Feature suite_feature();
+
+int suite_command(const Settings& settings, Console& console);
+int hunt_command(const Settings& settings, Console& console);
+
+}  // namespace faultline::cli
