@@ -135,7 +135,8 @@ void follower_read(Scenario& t) {
 
 void challenge_lease(Scenario& t, const Node& leader) {
   const Node challenger = t.other({leader}), voter = t.other({leader, challenger});
-  const bool is_challenged = t.decisive(Fact::challenged);
+  // With a restart, the request that counts is the one that deposes the leader.
+  const bool is_challenged = t.decisive(t.has("restart") ? Fact::read_at_deposed_leader : Fact::challenged);
   if (is_challenged && t.has("transfer")) {
     t.transfer(leader);
   } else if (is_challenged) {
@@ -152,7 +153,8 @@ void challenge_lease(Scenario& t, const Node& leader) {
   t.wait(0.2);
 }
 
-void lease(Scenario& t) { play_rounds(t, t.has("restart") || t.has("transfer") ? 1 : 4, challenge_lease); }
+// The successor has to commit before the leader steps down by itself, which is a race.
+void lease(Scenario& t) { play_rounds(t, t.has("transfer") ? 1 : 4, challenge_lease); }
 
 }  // namespace
 

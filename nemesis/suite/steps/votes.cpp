@@ -124,15 +124,21 @@ void Scenario::try_to_win_vote(const Node& candidate, const Node& voter) {
     const std::int64_t term = stage.term(*candidate);
     if (stage.term(*voter) >= term) return stage.miss(fmt::format("{} was in term {} already", *voter, term));
     const auto has_refused = std::make_shared<bool>(false);
-    const auto on_answer = [has_refused](const Message& message) {
+    const auto has_stood = std::make_shared<bool>(false);
+    const auto on_answer = [=](const Message& message) {
+      const auto asks_for_votes = [term](const RaftMessage& part) {
+        return part.is_request(RaftMessage::Kind::vote) && part.term >= term;
+      };
+      *has_stood = *has_stood || std::ranges::any_of(message.contents, asks_for_votes);
       const RaftMessage* reply = message.meaning();
       *has_refused = *has_refused || (reply != nullptr && reply->is_reply && reply->accepts == false);
     };
     stage.await(pass_vote(stage, *candidate, *voter, 0, on_answer), stage.elections(0.5), [=, &stage](bool has_won) {
       stage.filter().freeze();
-      // It has voted for itself, or its vote has come too late to count.
-      const bool may_have_voted =
-          stage.term(*voter) >= term && (!*has_refused || stage.status(*voter).role == "candidate");
+      // A node that cannot store its vote may send no request. Its role then shows it, if that has the usual name.
+      const bool has_voted_for_itself = *has_stood || stage.status(*voter).role == "candidate";
+      // Without a refusal, its vote may have come too late to count.
+      const bool may_have_voted = stage.term(*voter) >= term && (!*has_refused || has_voted_for_itself);
       if (!has_won && may_have_voted)
         return stage.miss(fmt::format("{} entered term {}, but {} did not win it", *voter, term, *candidate));
       if (!has_won) return stage.tell(fmt::format("{} asks {} for its vote, and does not win.", *candidate, *voter));
