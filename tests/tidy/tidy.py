@@ -75,7 +75,7 @@ ROOMS = {
     f'{F}simulator/protocols': (('history', 'workloads', f'{F}simulator'), True),
     f'{F}simulator/raft': (('history', 'checker', 'workloads', 'nemesis', *RAFT, f'{F}simulator',
                             'adapters/etcd/faultline/etcd/codec.hpp', 'adapters/etcd/faultline/etcd/watch.hpp'), True),
-    f'{F}deployment/ssh': (('history/base',), False),
+    f'{F}deployment/ssh': (('history/base', 'adapters/platform/child_start.hpp'), False),
     f'{F}deployment/agent': (('history', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/live/disk', PROCESS_GROUP,
                               'adapters/raft/control/peer_framer.hpp', f'{F}deployment/agent/wire'), False),
     f'{F}deployment/agent/wire': (('history', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/live/disk'), False),

@@ -5,106 +5,40 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdlib>
-#include <cstring>
 #include <utility>
 
 #include "adapters/live/local/pidfd.hpp"
 #include "adapters/platform/process_group.hpp"
+#include "history/base/descriptor.hpp"
+#include "history/base/phrases.hpp"
 
 namespace faultline::inline platform {
 
 namespace {
 
-Error child_cannot(const std::filesystem::path& path, const char* what) {
-  return Error::environment(fmt::format("{}: cannot {}: {}", path.string(), what, std::strerror(errno)),
+Result<Descriptor> created(const std::filesystem::path& path) {
+  Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
+  if (file) return file;
+  return Error::environment(fmt::format("{}: cannot create it: {}", path.string(), errno_text(errno)),
                             "check that the directory exists, is writable and has free space");
-}
-
-int created(const std::filesystem::path& path) {
-  return ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-}
-
-// Between fork and exec only what is safe in a signal handler.
-[[noreturn]] void become(const char* program, char** words, char** environment, int out, int err, int death_signal,
-                         pid_t parent, bool inherits_descriptors) {
-  ::setpgid(0, 0);
-  ::prctl(PR_SET_PDEATHSIG, death_signal);
-  if (::getppid() != parent) ::_exit(127);
-  // A signal that came since the fork is still to come: it ends this process now, where the campaign's handler would only count it.
-  for (const int number : {SIGINT, SIGTERM}) ::signal(number, SIG_DFL);
-  sigset_t nothing;
-  ::sigemptyset(&nothing);
-  ::sigprocmask(SIG_SETMASK, &nothing, nullptr);
-  const int null = ::open("/dev/null", O_RDONLY);
-  ::dup2(null, STDIN_FILENO);
-  ::dup2(out, STDOUT_FILENO);
-  ::dup2(err, STDERR_FILENO);
-  if (!inherits_descriptors) ::closefrom(STDERR_FILENO + 1);
-  ::execvpe(program, words, environment);
-  ::_exit(127);
-}
-
-std::vector<char*> pointers(std::vector<std::string>& texts) {
-  std::vector<char*> list;
-  for (std::string& text : texts) list.push_back(text.data());
-  list.push_back(nullptr);
-  return list;
-}
-
-std::vector<std::string> environment_of(const ChildCommand& command) {
-  std::vector<std::string> variables = command.variables;
-  for (char** variable = environ; *variable != nullptr; ++variable) {
-    const std::string_view text(*variable);
-    if (!command.path_first.empty() && text.starts_with("PATH=")) {
-      variables.push_back("PATH=" + command.path_first + ":" + std::string(text.substr(5)));
-    } else {
-      variables.emplace_back(text);
-    }
-  }
-  return variables;
 }
 
 }  // namespace
 
 Result<Child> Child::start(const ChildCommand& command) {
-  std::vector<std::string> words{command.program};
-  words.insert(words.end(), command.words.begin(), command.words.end());
-  std::vector<std::string> variables = environment_of(command);
-  std::vector<char*> word_list = pointers(words), variable_list = pointers(variables);
-  const int out = created(command.out);
-  if (out < 0) return child_cannot(command.out, "create it");
-  const int err = created(command.err);
-  if (err < 0) {
-    Error error = child_cannot(command.err, "create it");
-    ::close(out);
-    return error;
-  }
-  const pid_t parent = ::getpid();
-  const int death_signal = command.ends_at_once ? SIGKILL : SIGTERM;
-  sigset_t all, before;
-  ::sigfillset(&all);
-  ::pthread_sigmask(SIG_SETMASK, &all, &before);
-  const pid_t pid = ::fork();
-  if (pid == 0)
-    become(words[0].c_str(), word_list.data(), variable_list.data(), out, err,
-           command.outlives_parent ? 0 : death_signal, parent, command.inherits_descriptors);
-  const int problem = errno;
-  ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
-  ::close(out);
-  ::close(err);
-  if (pid < 0)
-    return Error::environment(fmt::format("cannot start a process: {}", std::strerror(problem)),
-                              "lower budget.parallel");
-  ::setpgid(pid, pid);  // as the child does itself, whoever comes first
-  const int pidfd = live::open_pidfd(pid);
-  return Child(pid, pidfd);
+  const auto out = created(command.out);
+  if (!out) return out.error();
+  const auto err = created(command.err);
+  if (!err) return err.error();
+  const Descriptor nothing(::open("/dev/null", O_RDONLY | O_CLOEXEC));
+  const auto pid = start_child(command, {nothing.get(), out.value().get(), err.value().get()});
+  if (!pid) return Error::environment("cannot start a process: " + pid.error().message, "lower budget.parallel");
+  return Child(pid.value(), live::open_pidfd(pid.value()));
 }
 
 Child::Child(Child&& other) noexcept : pid_(std::exchange(other.pid_, -1)), pidfd_(std::exchange(other.pidfd_, -1)) {}

@@ -15,18 +15,9 @@
 #include <string>
 #include <vector>
 
-namespace faultline::inline platform {
+#include "adapters/platform/child_start.hpp"
 
-struct ChildCommand {
-  std::string program;
-  std::vector<std::string> words;  // behind the program's name
-  std::string path_first;          // searched before PATH; empty: nothing
-  std::filesystem::path out, err;  // files for stdout and stderr
-  bool ends_at_once = false;       // SIGKILL instead of SIGTERM when this process dies
-  bool inherits_descriptors = true;
-  bool outlives_parent = false;             // it gets no signal when this process dies
-  std::vector<std::string> variables = {};  // NAME=value, in addition to those of this process
-};
+namespace faultline::inline platform {
 
 struct ChildEnd {
   int exit_code = 0;  // 128 + signal if one ended it

@@ -6,20 +6,17 @@
 
 #include <fcntl.h>
 #include <poll.h>
-#include <spawn.h>
 #include <sys/wait.h>
 
 #include <array>
-#include <csignal>
 #include <utility>
 
+#include "adapters/platform/child_start.hpp"
 #include "adapters/platform/process_group.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/system.hpp"
 #include "command.hpp"
 #include "history/base/phrases.hpp"
-
-extern char** environ;
 
 namespace faultline::model {
 namespace {
@@ -30,17 +27,6 @@ constexpr Duration exit_limit = std::chrono::seconds(10);
 constexpr int poll_milliseconds = 50;
 constexpr std::size_t longest_answer = std::size_t{16} << 20U;
 constexpr std::size_t longest_log = 2000;
-
-struct Pipe {
-  Descriptor reading, writing;
-
-  static Pipe open() {
-    std::array<int, 2> ends{-1, -1};
-    if (::pipe(ends.data()) != 0) return {};
-    for (const int end : ends) ::fcntl(end, F_SETFD, FD_CLOEXEC);
-    return {.reading = Descriptor(ends[0]), .writing = Descriptor(ends[1])};
-  }
-};
 
 // Appends what can be read without waiting. False at the end of the stream.
 bool read_into(std::string& text, const Descriptor& from) {
@@ -60,35 +46,17 @@ Result<void> ModelProcess::start() {
   Pipe input = Pipe::open(), output = Pipe::open(), errors = Pipe::open();
   if (!input.reading || !output.reading || !errors.reading)
     return Error::environment("cannot be given pipes: " + errno_text(errno));
-  posix_spawn_file_actions_t streams;
-  ::posix_spawn_file_actions_init(&streams);
-  ::posix_spawn_file_actions_adddup2(&streams, input.reading.get(), STDIN_FILENO);
-  ::posix_spawn_file_actions_adddup2(&streams, output.writing.get(), STDOUT_FILENO);
-  ::posix_spawn_file_actions_adddup2(&streams, errors.writing.get(), STDERR_FILENO);
-  // In a group of its own, Ctrl-C does not reach it, and what it starts can be killed with it.
-  posix_spawnattr_t attributes;
-  ::posix_spawnattr_init(&attributes);
-  sigset_t restored;
-  sigemptyset(&restored);
-  sigaddset(&restored, SIGPIPE);
-  ::posix_spawnattr_setsigdefault(&attributes, &restored);
-  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF);
-
-  std::vector<std::string> words = words_;
-  std::vector<char*> arguments;
-  arguments.reserve(words.size() + 1);
-  for (std::string& word : words) arguments.push_back(word.data());
-  arguments.push_back(nullptr);
-  pid_t child = 0;
-  const int error = ::posix_spawnp(&child, arguments.front(), &streams, &attributes, arguments.data(), environ);
-  ::posix_spawnattr_destroy(&attributes);
-  ::posix_spawn_file_actions_destroy(&streams);
-  if (error != 0) {
+  const ChildCommand command{.program = words_.front(),
+                             .words = {words_.begin() + 1, words_.end()},
+                             .outlives_parent = true,
+                             .must_execute = true};
+  const auto child = start_child(command, {input.reading.get(), output.writing.get(), errors.writing.get()});
+  if (!child) {
     return Error::environment(
-        fmt::format("cannot be started: {}: {}", escape_controls(words_.front()), errno_text(error)),
+        fmt::format("cannot be started: {}: {}", escape_controls(words_.front()), child.error().message),
         R"(give the whole command, as in --model-program "python3 model.py")");
   }
-  pid_ = child;
+  pid_ = child.value();
   input_ = std::move(input.writing);
   output_ = std::move(output.reading);
   errors_ = std::move(errors.reading);

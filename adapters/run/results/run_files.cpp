@@ -7,6 +7,7 @@
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/system.hpp"
 #include "history/base/sha256.hpp"
+#include "reports/conclusion.hpp"
 
 namespace faultline::runner {
 namespace {
@@ -68,12 +69,13 @@ Result<void> write_run_files(const std::filesystem::path& directory, ReportInput
   keep(write_or_remove(directory / "certificate.json",
                        certificate ? std::optional(to_json(*certificate)) : std::nullopt));
   if (input.run && input.ending != Ending::not_checked_yet) input.run->artefacts = hashes_of(directory);
-  keep(write_file(directory / "verdict.json", render_verdict_json(input)));
-  keep(write_file(directory / "report.json", render_report_json(input)));
-  keep(write_file(directory / "summary.md", render_markdown(input)));
-  keep(write_file(directory / "junit.xml", render_junit(input)));
-  keep(write_file(directory / "badge.svg", render_badge(input)));
-  keep(write_page(directory / "report.html", input));
+  const Conclusion conclusion(input);
+  keep(write_file(directory / "verdict.json", render_verdict_json(conclusion)));
+  keep(write_file(directory / "report.json", render_report_json(conclusion)));
+  keep(write_file(directory / "summary.md", render_markdown(conclusion)));
+  keep(write_file(directory / "junit.xml", render_junit(conclusion)));
+  keep(write_file(directory / "badge.svg", render_badge(conclusion)));
+  keep(write_file(directory / "report.html", [&conclusion](const Sink& sink) { write_html(conclusion, sink); }));
   return first_problem;
 }
 

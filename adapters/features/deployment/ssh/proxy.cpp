@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -16,6 +15,7 @@
 
 #include <faultline/text.hpp>
 
+#include "adapters/platform/child_start.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::live::ssh {
@@ -57,20 +57,15 @@ Result<Descriptor> ProxyProcess::start(const Address& address) {
 
   // OpenSSH runs it in the same way.
   const char* login_shell = std::getenv("SHELL");
-  std::string shell = login_shell == nullptr || *login_shell == '\0' ? "/bin/sh" : login_shell;
-  std::string option = "-c", command = "exec " + address.proxy_command;
-  const std::array<char*, 4> arguments{shell.data(), option.data(), command.data(), nullptr};
-  posix_spawn_file_actions_t actions;
-  ::posix_spawn_file_actions_init(&actions);
-  ::posix_spawn_file_actions_adddup2(&actions, child_end.get(), STDIN_FILENO);
-  ::posix_spawn_file_actions_adddup2(&actions, child_end.get(), STDOUT_FILENO);
-  ::posix_spawn_file_actions_adddup2(&actions, errors_.get(), STDERR_FILENO);
-  ::posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
-  pid_t pid = 0;
-  const int error = ::posix_spawnp(&pid, shell.c_str(), &actions, nullptr, arguments.data(), environ);
-  ::posix_spawn_file_actions_destroy(&actions);
-  if (error != 0) return proxy_failure(address, shell + ": " + errno_text(error));
-  pid_ = pid;
+  const ChildCommand command{.program = login_shell == nullptr || *login_shell == '\0' ? "/bin/sh" : login_shell,
+                             .words = {"-c", "exec " + address.proxy_command},
+                             .inherits_descriptors = false,
+                             .outlives_parent = true,
+                             .has_own_group = false,
+                             .must_execute = true};
+  const auto child = start_child(command, {child_end.get(), child_end.get(), errors_.get()});
+  if (!child) return proxy_failure(address, command.program + ": " + child.error().message);
+  pid_ = child.value();
   return socket;
 }
 

@@ -4,11 +4,11 @@
 
 #include <fcntl.h>
 #include <poll.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 
 #include <array>
 
+#include "adapters/platform/child_start.hpp"
 #include "adapters/platform/process_group.hpp"
 #include "adapters/platform/system.hpp"
 #include "history/base/base64.hpp"
@@ -35,24 +35,14 @@ class DecoderProcess {
     if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) unreadable(errno_text(errno));
     socket_ = Descriptor(ends[0]);
     const Descriptor other_end(ends[1]);
-    std::vector<std::string> words = options.program;
-    std::vector<char*> arguments(words.size() + 1);
-    for (std::size_t i = 0; i < words.size(); ++i) arguments[i] = words[i].data();
-    const pid_t parent = ::getpid();
-    pid_ = ::fork();
-    if (pid_ < 0) unreadable(errno_text(errno));
-    if (pid_ > 0) return;
-
-    // Until exec, the child may call only what is safe in a signal handler.
-    ::setpgid(0, 0);
-    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-    ::dup2(other_end.get(), STDIN_FILENO);
-    ::dup2(other_end.get(), STDOUT_FILENO);
-    ::dup2(log.get(), STDERR_FILENO);
-    ::closefrom(STDERR_FILENO + 1);
-    const bool is_in_directory = options.directory.empty() || ::chdir(options.directory.c_str()) == 0;
-    if (is_in_directory && ::getppid() == parent) ::execvp(arguments.front(), arguments.data());
-    ::_exit(cannot_execute);
+    const ChildCommand command{.program = options.program.front(),
+                               .words = {options.program.begin() + 1, options.program.end()},
+                               .ends_at_once = true,
+                               .inherits_descriptors = false,
+                               .directory = options.directory};
+    const auto child = start_child(command, {other_end.get(), other_end.get(), log.get()});
+    if (!child) unreadable(child.error().message);
+    pid_ = child.value();
   }
   ~DecoderProcess() {
     if (pid_ > 0) end_process_group(pid_);
