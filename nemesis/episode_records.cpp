@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "drawing/draw.hpp"
-#include "fields.hpp"
+#include "history/stored_fields.hpp"
 
 namespace faultline::composed {
 

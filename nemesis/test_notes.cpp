@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "nemesis/fields.hpp"
+#include "history/stored_fields.hpp"
 
 namespace faultline::composed {
 namespace {

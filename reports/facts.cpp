@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <map>
 
+#include "conclusion.hpp"
 #include "history/base/held_faults.hpp"
 #include "isolation.hpp"
 #include "pictures/chart_axis.hpp"
@@ -145,11 +146,11 @@ std::string held_faults_text(const ReportInput& input) {
   return fmt::format("{} in all, longest while {} was overdue", to_text(total), awaited);
 }
 
-std::vector<Fact> facts(const ReportInput& input) {
+std::vector<Fact> facts(const Conclusion& conclusion) {
+  const ReportInput& input = conclusion.input;
   if (const Finding* finding = leading_node_finding(input)) return node_facts(input, *finding);
   std::vector<Fact> list;
-  const std::vector<Finding> found =
-      effective_verdict(input) == VerdictKind::invalid ? findings(input) : std::vector<Finding>();
+  const std::vector<Finding>& found = conclusion.findings;
   const Anomaly* anomaly = found.empty() ? nullptr : found.front().anomaly;
   if (!found.empty()) {
     add(list, "class", went_unnoticed(input) ? "" : class_text(found.front().detector));

@@ -6,6 +6,8 @@
 
 #include <faultline/report.hpp>
 
+#include "reports/conclusion.hpp"
+
 namespace faultline::reports {
 
 struct Fact {
@@ -19,7 +21,7 @@ std::string tested_program(const RunInfo& run);
 // and if they were held for less than a second in all.
 std::string held_faults_text(const ReportInput& input);
 // Class · key · operations · fault · search · seed · started · version; those that are known.
-std::vector<Fact> facts(const ReportInput& input);
+std::vector<Fact> facts(const Conclusion& conclusion);
 // Everything else that was configured or measured.
 std::vector<Fact> configuration(const ReportInput& input);
 // "1 of 100 keys · register model · etcd 3.4.23 · 3 nodes".

@@ -120,14 +120,13 @@ std::string unknown_sentence(const ReportInput& input) {
                      keys.unknown == 1 ? "it" : "those", valid_beginning(input));
 }
 
-std::string invalid_sentence(const ReportInput& input) {
-  const std::vector<Finding> found = findings(input);
+std::string invalid_sentence(const std::vector<Finding>& found) {
   return found.empty() || found.front().sentence.empty() ? "No legal order of the operations exists."
                                                          : found.front().sentence;
 }
 
-std::string judged_sentence(const ReportInput& input) {
-  if (is_wrong(input)) return invalid_sentence(input);
+std::string judged_sentence(const ReportInput& input, const std::vector<Finding>& found) {
+  if (is_wrong(input)) return invalid_sentence(found);
   if (std::string unmet = unmet_sentence(input); !unmet.empty()) return unmet;
   if (const auto open = undecided_properties(input); !open.empty() && input.verdict->kind == VerdictKind::valid) {
     const Property& first = open.front();
@@ -137,7 +136,7 @@ std::string judged_sentence(const ReportInput& input) {
   return input.verdict->kind == VerdictKind::valid ? valid_sentence(input) : unknown_sentence(input);
 }
 
-std::string interrupted_sentence(const ReportInput& input) {
+std::string interrupted_sentence(const ReportInput& input, const std::vector<Finding>& found) {
   const History& history = *input.history;
   const bool timed =
       !history.empty() && history.has_times() && history.time(static_cast<EventIndex>(history.size() - 1)) != no_time;
@@ -146,8 +145,8 @@ std::string interrupted_sentence(const ReportInput& input) {
   text += "; over the " + counted(history.operation_count(), "recorded operation") + ": ";
   if (!input.verdict) return text + "not checked.";
   if (is_invalid(input) && property(input) == "linearizability")
-    return text + "not linearizable. " + invalid_sentence(input);
-  if (is_wrong(input)) return text + "a finding. " + invalid_sentence(input);
+    return text + "not linearizable. " + invalid_sentence(found);
+  if (is_wrong(input)) return text + "a finding. " + invalid_sentence(found);
   if (is_empty(input)) return text + "nothing to check.";
   if (untested(*input.verdict)) return text + "no verdict. " + spoken(input.verdict->reason);
   return text + (input.verdict->kind == VerdictKind::valid ? "no wrong answer so far." : "no verdict.");
@@ -508,17 +507,17 @@ std::string headline(const ReportInput& input) {
   FL_ASSERT(false && "unknown verdict");
 }
 
-std::string contradiction(const ReportInput& input) {
+std::string reports::first_sentence(const ReportInput& input, const std::vector<Finding>& found) {
   const std::string recorded = counted(input.history->operation_count(), "operation");
   if (broke(input)) {
     return fmt::format("The run broke before it could be checked: {}. {} {} recorded.",
                        without_full_stop(spoken(input.failure)), recorded,
                        input.history->operation_count() == 1 ? "was" : "were");
   }
-  if (input.ending == Ending::interrupted) return interrupted_sentence(input);
+  if (input.ending == Ending::interrupted) return interrupted_sentence(input, found);
   if (unchecked(input))
     return "The verdict is still open: " + recorded + " recorded so far, and they have not been checked yet.";
-  return judged_sentence(input);
+  return judged_sentence(input, found);
 }
 
 }  // namespace faultline

@@ -24,6 +24,8 @@ bool went_unnoticed(const ReportInput& input);
 const Finding* leading_node_finding(const ReportInput& input);
 // "✗ Node crashed". REQUIRES: it is of the nodes.
 std::string node_headline(const Finding& finding);
+// What follows the headline. `found` are its findings().
+std::string first_sentence(const ReportInput& input, const std::vector<Finding>& found);
 // The headline of any of findings(), whichever of them leads.
 std::string headline_of(const ReportInput& input, const Finding& finding);
 // "Log of n2". REQUIRES: it is of the nodes.

@@ -55,15 +55,17 @@ struct TomlProblems {
 class TomlTable {
  public:
   // `table` may be null: it is not there.
-  TomlTable(const toml::table* table, TomlProblems& problems) : table_(table), problems_(problems) {}
+  // `prefix`, as "budget.", stands before the name of an unknown key.
+  TomlTable(const toml::table* table, TomlProblems& problems, std::string_view prefix = {})
+      : table_(table), problems_(problems), prefix_(prefix) {}
   TomlTable(const TomlTable&) = delete;
   TomlTable& operator=(const TomlTable&) = delete;
   ~TomlTable() {
     if (table_ == nullptr) return;
     for (const auto& [key, node] : *table_) {
       if (std::ranges::count(asked_, key.str()) > 0) continue;
-      problems_.complain(
-          key.source(), fmt::format("unknown key '{}'; {}", escape_controls(key.str()), instead_of(key.str(), asked_)));
+      problems_.complain(key.source(), fmt::format("unknown key '{}{}'; {}", prefix_, escape_controls(key.str()),
+                                                   instead_of(key.str(), asked_)));
     }
   }
 
@@ -123,6 +125,7 @@ class TomlTable {
  private:
   const toml::table* table_;
   TomlProblems& problems_;
+  std::string prefix_;
   std::vector<std::string> asked_;
 };
 

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <map>
 
+#include "conclusion.hpp"
 #include "frame.hpp"
 #include "html_parts.hpp"
 #include "steps/finding_pictures.hpp"
@@ -79,8 +80,9 @@ void write_message_fold(HtmlWriter& html, const FindingAccount& account) {
   });
 }
 
-void write_account(HtmlWriter& html, const ReportInput& input) {
-  const StepPicture picture = input.account.steps.empty() ? StepPicture() : picture_of_run(input);
+void write_account(HtmlWriter& html, const Conclusion& conclusion) {
+  const ReportInput& input = conclusion.input;
+  const StepPicture picture = input.account.steps.empty() ? StepPicture() : picture_of_run(conclusion);
   if (picture.steps.empty()) return;
   // The messages of a broken rule show its cause, and have a picture of their own.
   const Finding* leading = leading_node_finding(input);

@@ -8,14 +8,15 @@
 
 #include "frame.hpp"
 #include "html_writer.hpp"
+#include "reports/conclusion.hpp"
 
 namespace faultline::reports {
 
 // The contradiction with the values it is about set as code; the words stay as they are.
-void write_sentence(HtmlWriter& html, const ReportInput& input);
-void write_facts(HtmlWriter& html, const ReportInput& input);
+void write_sentence(HtmlWriter& html, const Conclusion& conclusion);
+void write_facts(HtmlWriter& html, const Conclusion& conclusion);
 // The time of the leading finding, and the fault that was on then or came before it.
-void write_circumstances(HtmlWriter& html, const ReportInput& input);
+void write_circumstances(HtmlWriter& html, const Conclusion& conclusion);
 
 // Timeline and longest legal prefix of one anomaly, side by side; the first one of a page comes with the primer. `id` is ours and unique in
 // the page.
@@ -33,12 +34,12 @@ void write_leading_rule(HtmlWriter& html, const ReportInput& input);
 // How many operations of each kind succeeded. Nothing for an empty history.
 void write_outcomes(HtmlWriter& html, const ReportInput& input);
 // The picture of the steps of a live finding, and its clues.
-void write_account(HtmlWriter& html, const ReportInput& input);
+void write_account(HtmlWriter& html, const Conclusion& conclusion);
 // What happened, sentence by sentence; nothing if nobody told.
 void write_story(HtmlWriter& html, const ReportInput& input);
 void write_minimal(HtmlWriter& html, const ReportInput& input);
 void write_primer(HtmlWriter& html);
-void write_others(HtmlWriter& html, const ReportInput& input);
+void write_others(HtmlWriter& html, const Conclusion& conclusion);
 
 // These two write cards of their own. The second has the latencies and the errors.
 void write_member_outages(HtmlWriter& html, const ReportInput& input);

@@ -2,6 +2,7 @@
 #include <faultline/campaign_report.hpp>
 
 #include "campaign/campaign_words.hpp"
+#include "conclusion.hpp"
 #include "html/html_writer.hpp"
 #include "html/palette.hpp"
 #include "story.hpp"
@@ -37,7 +38,10 @@ std::string badge(const std::string& verdict, std::string_view tone) {
 
 }  // namespace
 
-std::string render_badge(const ReportInput& input) { return badge(headline(input), tone_class(tone(input))); }
+std::string render_badge(const Conclusion& conclusion) {
+  const ReportInput& input = conclusion.input;
+  return badge(conclusion.headline, tone_class(tone(input)));
+}
 std::string render_campaign_badge(const CampaignReport& report) {
   return badge(campaign_headline(report), verdict_tone(report));
 }

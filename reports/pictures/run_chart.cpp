@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "chart_axis.hpp"
+#include "conclusion.hpp"
 #include "history/base/long_durations.hpp"
 #include "member_spans.hpp"
 #include "run/faults.hpp"
@@ -227,13 +228,14 @@ std::vector<RunChart::Gap> chart_outages(const RunAccount& account, const ChartA
   return gaps;
 }
 
-std::optional<double> place_of_finding(const ReportInput& input, const ChartAxis& axis) {
+std::optional<double> place_of_finding(const Conclusion& conclusion, const ChartAxis& axis) {
+  const ReportInput& input = conclusion.input;
   if (tone(input) != Tone::bad) return std::nullopt;
   if (const Anomaly* anomaly = leading_anomaly(input)) {
     if (anomaly->culprit >= input.history->operation_count()) return std::nullopt;
     return axis.at(input.history->invoked(anomaly->culprit));
   }
-  const std::vector<Finding> found = findings(input);
+  const std::vector<Finding>& found = conclusion.findings;
   if (found.empty() || found.front().time == no_time || !axis.has_times()) return std::nullopt;
   return axis.at(found.front().time);
 }
@@ -256,7 +258,8 @@ std::vector<const Outage*> distinct_outages(const RunAccount& account) {
   return distinct;
 }
 
-std::optional<RunChart> run_chart(const ReportInput& input, const RunAccount& account) {
+std::optional<RunChart> run_chart(const Conclusion& conclusion, const RunAccount& account) {
+  const ReportInput& input = conclusion.input;
   constexpr std::size_t fewest_operations = 50;  // fewer say more as a table
   const History& history = *input.history;
   const ChartAxis axis(history);
@@ -266,7 +269,7 @@ std::optional<RunChart> run_chart(const ReportInput& input, const RunAccount& ac
   if (chart.lanes.empty() && chart.skews.empty() && history.operation_count() < fewest_operations) return std::nullopt;
   add_operations(chart, history, axis);
   chart.outages = chart_outages(account, axis);
-  chart.finding = place_of_finding(input, axis);
+  chart.finding = place_of_finding(conclusion, axis);
   return chart;
 }
 

@@ -14,6 +14,7 @@
 #include <faultline/report.hpp>
 
 #include "html/html_writer.hpp"
+#include "reports/conclusion.hpp"
 #include "run/run_account.hpp"
 
 namespace faultline::reports {
@@ -74,7 +75,7 @@ struct RunChart {
 std::vector<const Outage*> distinct_outages(const RunAccount& account);
 
 // There is none if it would show nothing but a few operations.
-std::optional<RunChart> run_chart(const ReportInput& input, const RunAccount& account);
+std::optional<RunChart> run_chart(const Conclusion& conclusion, const RunAccount& account);
 
 // A figure with its legend. It needs run_chart_style().
 void draw_run_chart(HtmlWriter& html, const RunChart& chart);

@@ -6,8 +6,10 @@
 #include <algorithm>
 #include <array>
 
+#include "history/stored_fields.hpp"
 #include "property_list.hpp"
 #include "stored/properties.hpp"
+#include "stored/verdict.hpp"
 #include "words.hpp"
 
 namespace faultline {
@@ -133,9 +135,13 @@ void add_property(std::vector<Property>& sum, const Property& property) {
 
 std::vector<Property> read_properties(std::string_view json) {
   const auto parsed = parse_json(json);
-  if (!parsed || !parsed.value().get("properties").is_list()) return {};
+  return parsed ? stored::properties_in(parsed.value()) : std::vector<Property>();
+}
+
+std::vector<Property> stored::properties_in(const Value& verdict) {
   std::vector<Property> properties;
-  std::ranges::transform(parsed.value().get("properties").as_list(), std::back_inserter(properties), stored_property);
+  std::ranges::transform(stored_fields::items_in(verdict.get("properties")), std::back_inserter(properties),
+                         stored_property);
   std::erase_if(properties, [](const Property& one) { return one.id.empty(); });
   for (Property& property : properties) stored::complete(property);
   return properties;

@@ -114,11 +114,10 @@ void drop_empty_rows(std::vector<Property>& list) {
 
 }  // namespace
 
-std::vector<Property> run_properties(const ReportInput& input) {
+std::vector<Property> run_properties(const ReportInput& input, const std::vector<Finding>& found) {
   if (input.properties.empty() || !input.verdict) return {};
   std::vector<Property> list = input.properties;
   add_history_verdict(list, input);
-  const std::vector<Finding> found = findings(input);
   for (const Finding& finding : found)
     add_finding(list, finding, outside(finding.is_of_program() ? finding.signature : finding.detector));
   if (Property& consistency = property_in(list, "consistency");

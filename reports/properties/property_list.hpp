@@ -10,7 +10,7 @@ namespace faultline::reports {
 
 // The whole list of a live run whose history was checked, or of a file with a program's properties. It is empty for
 // any other input.
-std::vector<Property> run_properties(const ReportInput& input);
+std::vector<Property> run_properties(const ReportInput& input, const std::vector<Finding>& found);
 // The properties that make a result without findings unknown, of any input. It does not read the operations.
 std::vector<Property> undecided_properties(const ReportInput& input);
 

@@ -11,10 +11,16 @@
 #include <map>
 
 #include "goal_list.hpp"
+#include "history/stored_fields.hpp"
 #include "stored/goals.hpp"
+#include "stored/verdict.hpp"
 #include "words.hpp"
 
 namespace faultline {
+
+using stored_fields::as_string;
+using stored_fields::items_in;
+
 namespace {
 
 constexpr std::array<std::string_view, 4> goal_area_words{"analysis", "operation", "fault", "probe"};
@@ -57,8 +63,6 @@ std::string most_frequent_error(const History& history, std::size_t function, bo
 std::uint64_t stored_count(const Value& number) {
   return number.is_integer() && number.as_integer() > 0 ? static_cast<std::uint64_t>(number.as_integer()) : 0;
 }
-
-std::string stored_text(const Value& text) { return text.is_string() ? std::string(text.as_text()) : std::string(); }
 
 }  // namespace
 
@@ -113,21 +117,24 @@ void add_goal(std::vector<TestGoal>& sum, const TestGoal& goal) {
 
 std::vector<TestGoal> read_goals(std::string_view json) {
   const auto parsed = parse_json(json);
-  if (!parsed || !parsed.value().get("tested").is_list()) return {};
+  return parsed ? stored::goals_in(parsed.value()) : std::vector<TestGoal>();
+}
+
+std::vector<TestGoal> stored::goals_in(const Value& verdict) {
   std::vector<TestGoal> goals;
-  for (const Value& entry : parsed.value().get("tested").as_list()) {
-    const auto* const area = std::ranges::find(goal_area_words, stored_text(entry.get("area")));
-    const auto* const need = std::ranges::find(goal_need_words, stored_text(entry.get("need")));
+  for (const Value& entry : items_in(verdict.get("tested"))) {
+    const auto* const area = std::ranges::find(goal_area_words, as_string(entry.get("area")));
+    const auto* const need = std::ranges::find(goal_need_words, as_string(entry.get("need")));
     if (area == goal_area_words.end() || need == goal_need_words.end()) continue;
     goals.push_back({.area = static_cast<TestGoal::Area>(area - goal_area_words.begin()),
-                     .name = stored_text(entry.get("name")),
+                     .name = as_string(entry.get("name")),
                      .attempts = stored_count(entry.get("attempts")),
                      .count = stored_count(entry.get("count")),
-                     .reason = stored_text(entry.get("reason")),
+                     .reason = as_string(entry.get("reason")),
                      .need = static_cast<TestGoal::Need>(need - goal_need_words.begin()),
                      .is_missing_fault = entry.get("missing") == Value(true)});
     const Value& check = entry.get("check");
-    goals.back().check = check.is_string() ? stored_text(check) : stored::check_of(goals.back());
+    goals.back().check = check.is_string() ? as_string(check) : stored::check_of(goals.back());
   }
   return goals;
 }

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "conclusion.hpp"
 #include "facts.hpp"
 #include "html/html_parts.hpp"
 #include "pictures/timeline_svg.hpp"
@@ -44,10 +45,10 @@ void mark_phrase(std::vector<Mark>& marks, const std::string& sentence, const st
   }
 }
 
-std::vector<Mark> marks_of(const ReportInput& input, const std::string& sentence) {
+std::vector<Mark> marks_of(const Conclusion& conclusion, const std::string& sentence) {
+  const ReportInput& input = conclusion.input;
   std::vector<Mark> marks;
-  const std::vector<Finding> found =
-      effective_verdict(input) == VerdictKind::invalid ? findings(input) : std::vector<Finding>();
+  const std::vector<Finding>& found = conclusion.findings;
   if (found.empty() || found.front().anomaly == nullptr) return marks;
   const Anomaly& anomaly = *found.front().anomaly;
   if (anomaly.gap) mark_phrase(marks, sentence, to_text(*anomaly.gap), true);
@@ -170,10 +171,10 @@ void write_legend(HtmlWriter& html, const History& history, const Anomaly& anoma
 
 }  // namespace
 
-void write_sentence(HtmlWriter& html, const ReportInput& input) {
-  const std::string sentence = contradiction(input);
+void write_sentence(HtmlWriter& html, const Conclusion& conclusion) {
+  const std::string& sentence = conclusion.sentence;
   std::size_t at = 0;
-  for (const Mark& mark : marks_of(input, sentence)) {
+  for (const Mark& mark : marks_of(conclusion, sentence)) {
     html.text(std::string_view(sentence).substr(at, mark.from - at));
     const std::string_view phrase = std::string_view(sentence).substr(mark.from, mark.to - mark.from);
     if (mark.strong) {
@@ -200,17 +201,17 @@ std::string amounts_together(std::string text) {
 
 }  // namespace
 
-void write_facts(HtmlWriter& html, const ReportInput& input) {
+void write_facts(HtmlWriter& html, const Conclusion& conclusion) {
   html.open("dl", {{"class", "facts"}});
-  for (const Fact& fact : facts(input)) {
+  for (const Fact& fact : facts(conclusion)) {
     html.open("div").element("dt", {}, fact.label).value_element("dd", {}, amounts_together(fact.value)).close("div");
   }
   html.close("dl").line_break();
 }
 
-void write_circumstances(HtmlWriter& html, const ReportInput& input) {
+void write_circumstances(HtmlWriter& html, const Conclusion& conclusion) {
   std::string text;
-  for (const Fact& fact : facts(input)) {
+  for (const Fact& fact : facts(conclusion)) {
     const bool is_circumstance = fact.label == "when" || fact.label == "fault" || fact.label == "fault before";
     if (is_circumstance && fact.value != "none") text += (text.empty() ? "When: " : "; ") + fact.value;
   }

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "conclusion.hpp"
 #include "facts.hpp"
 #include "html/frame.hpp"
 #include "html/html_broken_rule.hpp"
@@ -34,10 +35,11 @@ using namespace reports;
 
 namespace {
 
-std::string page_title(const ReportInput& input) {
-  std::string title = headline(input);
+std::string page_title(const Conclusion& conclusion) {
+  const ReportInput& input = conclusion.input;
+  std::string title = conclusion.headline;
   if (effective_verdict(input) == VerdictKind::invalid) {
-    const Finding finding = findings(input).front();
+    const Finding& finding = conclusion.findings.front();
     if (!finding.key.is_null()) title += " · " + show_key(finding.key, 40);
     if (!went_unnoticed(input)) title += " · " + outside(finding.detector, 40);
   }
@@ -53,22 +55,23 @@ void write_shell_card(HtmlWriter& html, const std::string& id, std::string_view 
 
 class RunPage {
  public:
-  explicit RunPage(const ReportInput& input)
-      : input_(input),
-        account_(run_account(*input.history)),
-        chart_(run_chart(input, account_)),
-        commands_(page_commands(input)),
-        has_members_(!member_notes(*input.history).empty()),
-        has_finding_(tone(input) == Tone::bad),
-        anomaly_(has_finding_ ? leading_anomaly(input) : nullptr),
-        node_finding_(leading_node_finding(input)) {}
+  explicit RunPage(const Conclusion& conclusion)
+      : conclusion_(conclusion),
+        input_(conclusion.input),
+        account_(run_account(*input_.history)),
+        chart_(run_chart(conclusion, account_)),
+        commands_(page_commands(input_)),
+        has_members_(!member_notes(*input_.history).empty()),
+        has_finding_(tone(input_) == Tone::bad),
+        anomaly_(has_finding_ ? leading_anomaly(input_) : nullptr),
+        node_finding_(leading_node_finding(input_)) {}
 
   [[nodiscard]] PageFrame frame() const {
     const auto breaks_rule = [](const Finding& finding) { return finding.violation != nullptr; };
-    return {.title = page_title(input_),
+    return {.title = page_title(conclusion_),
             .subject = subject(input_),
             .tone = tone_class(tone(input_)),
-            .verdict = headline(input_),
+            .verdict = conclusion_.headline,
             .sentence = part(write_sentence),
             .tabs = {{"summary", "Summary", [this](HtmlWriter& html) { write_summary(html); }},
                      {"history", "History", [this](HtmlWriter& html) { write_history(html); }},
@@ -80,12 +83,12 @@ class RunPage {
   }
 
  private:
-  using Part = void (*)(HtmlWriter&, const ReportInput&);
+  using Part = std::function<void(HtmlWriter&, const Conclusion&)>;
 
-  [[nodiscard]] PageContent part(Part write) const {
-    return [this, write](HtmlWriter& html) { write(html, input_); };
+  [[nodiscard]] PageContent part(const Part& write) const {
+    return [this, write](HtmlWriter& html) { write(html, conclusion_); };
   }
-  void card(HtmlWriter& html, Part write) const { write_card(html, {}, part(write)); }
+  void card(HtmlWriter& html, const Part& write) const { write_card(html, {}, part(write)); }
 
   void write_summary(HtmlWriter& html) const {
     // What a deployment's members did is the picture of its finding too.
@@ -117,7 +120,7 @@ class RunPage {
     const bool opens_with_command =
         anomaly_ == nullptr && !input_.space_time.steps.empty() && !commands_.commands.empty();
     if (!caveat(input_).empty()) html.element("p", {{"class", "caveat"}}, caveat(input_));
-    if (const std::vector<Finding> found = findings(input_); !found.empty() && !found.front().advice.empty())
+    if (const std::vector<Finding>& found = conclusion_.findings; !found.empty() && !found.front().advice.empty())
       html.element("p", {{"class", "advice"}}, found.front().advice);
     if (anomaly_ != nullptr) {
       write_evidence(html, *input_.history, *anomaly_, "main", true);
@@ -127,7 +130,7 @@ class RunPage {
       write_steps(html);
       write_node_evidence(html, input_);
     }
-    write_circumstances(html, input_);
+    write_circumstances(html, conclusion_);
     if (const std::string hint = probe_hint(input_); !hint.empty())
       html.element("p", {{"class", "advice"}}, "Hint: " + hint + ".");
     // A broken rule has the first command beside its advice.
@@ -135,7 +138,7 @@ class RunPage {
   }
 
   void write_steps(HtmlWriter& html) const {
-    if (!has_members_) write_account(html, input_);
+    if (!has_members_) write_account(html, conclusion_);
     if (input_.account.steps.size() < 2) write_story(html, input_);
   }
 
@@ -165,7 +168,7 @@ class RunPage {
       html.value_element("p", {{"class", "caveat"}}, "Not tested: " + gap);
     for (const Qualification& one : qualifications(input_))
       html.value_element("p", {{"class", "caveat"}}, outside(one.line(), 500));
-    write_checks(html, run_properties(input_));
+    write_checks(html, conclusion_.checks);
     if (!has_finding_) write_page_commands(html, true);
   }
 
@@ -174,7 +177,7 @@ class RunPage {
     if (!opens_with_outcomes()) card(html, write_outcomes);
     if (!has_members_) write_member_outages(html, input_);
     write_experience(html, input_);
-    card(html, write_faults);
+    card(html, [](HtmlWriter& inside, const ReportInput& input) { write_faults(inside, input); });
     if (!went_unnoticed(input_)) card(html, write_keys);
     card(html, write_legal_order);
   }
@@ -190,6 +193,7 @@ class RunPage {
     card(html, write_configuration);
   }
 
+  const Conclusion& conclusion_;
   const ReportInput& input_;
   RunAccount account_;
   std::optional<RunChart> chart_;
@@ -201,14 +205,14 @@ class RunPage {
 
 }  // namespace
 
-void write_html(const ReportInput& input, const ReportSink& sink) {
-  const RunPage page(input);
+void write_html(const Conclusion& conclusion, const ReportSink& sink) {
+  const RunPage page(conclusion);
   const PageFrame frame = page.frame();
   HtmlWriter html;
   open_page(html, frame);
   html.open("script", {{"type", "application/octet-stream;base64"}, {"id", "faultline-data"}});
   sink(html.take_piece());
-  write_page_data(input, sink);
+  write_page_data(conclusion.input, sink);
   close_page(html.close("script").line_break(), frame);
   sink(html.take());
 }

@@ -6,6 +6,7 @@
 #include <span>
 #include <vector>
 
+#include "conclusion.hpp"
 #include "facts.hpp"
 #include "html/html_parts.hpp"
 #include "run/faults.hpp"
@@ -139,11 +140,12 @@ void write_primer(HtmlWriter& html) {
   html.close("div").close("details");
 }
 
-void write_others(HtmlWriter& html, const ReportInput& input) {
+void write_others(HtmlWriter& html, const Conclusion& conclusion) {
+  const ReportInput& input = conclusion.input;
   std::vector<const Anomaly*> others = ordered_anomalies(input);
   std::erase(others, leading_anomaly(input));
   if (effective_verdict(input) != VerdictKind::invalid || others.empty()) return;
-  if (rollback_in(input) != nullptr && std::ranges::all_of(findings(input), &Finding::is_of_nodes)) return;
+  if (rollback_in(input) != nullptr && std::ranges::all_of(conclusion.findings, &Finding::is_of_nodes)) return;
   html.open("section", {{"aria-labelledby", "others"}});
   html.element("h2", {{"id", "others"}},
                leading_anomaly(input) != nullptr ? "Other contradictions" : "Contradictions in the history");

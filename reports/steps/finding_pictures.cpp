@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "conclusion.hpp"
 #include "finding_title.hpp"
 #include "stored/story_steps.hpp"
 #include "story.hpp"
@@ -199,8 +200,9 @@ StepPicture picture_of_story(std::span<const std::string> story, const SpaceTime
   return picture;
 }
 
-StepPicture picture_of_run(const ReportInput& input) {
-  const std::vector<Finding> found = findings(input);
+StepPicture picture_of_run(const Conclusion& conclusion) {
+  const ReportInput& input = conclusion.input;
+  const std::vector<Finding>& found = conclusion.findings;
   const std::vector<FindingAccount::Step>& steps = input.account.steps;
   if (steps.empty()) return picture_of_story(input.story, input.space_time);
   const bool repeats_sentence = !found.empty() && without_full_stop(found.front().sentence) == steps.back().text;
@@ -208,13 +210,13 @@ StepPicture picture_of_run(const ReportInput& input) {
                             repeats_sentence ? finding_title(found.front().detector, found.front().cause) : "");
 }
 
-std::vector<std::pair<std::string, StepPicture>> pictures_of_findings(const ReportInput& input) {
+std::vector<std::pair<std::string, StepPicture>> pictures_of_findings(const Conclusion& conclusion) {
   std::vector<std::pair<std::string, StepPicture>> pictures;
-  for (const Finding& finding : findings(input)) {
+  for (const Finding& finding : conclusion.findings) {
     if (finding.violation) {
       pictures.emplace_back(finding.cause, picture_of_rule(*finding.violation));
     } else if (pictures.empty()) {
-      pictures.emplace_back(finding.cause, picture_of_run(input));
+      pictures.emplace_back(finding.cause, picture_of_run(conclusion));
     }
   }
   return pictures;

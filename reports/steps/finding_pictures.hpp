@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "history/raft/violation.hpp"
+#include "reports/conclusion.hpp"
 #include "step_picture.hpp"
 
 namespace faultline::reports {
@@ -21,8 +22,8 @@ StepPicture picture_of_rule(const RuleViolation& violation);
 StepPicture picture_of_story(std::span<const std::string> story, const SpaceTime& end = {});
 
 // The account of a live run, or else the story of a simulated one.
-StepPicture picture_of_run(const ReportInput& input);
+StepPicture picture_of_run(const Conclusion& conclusion);
 // That of the leading finding, and then that of each other broken rule, with their causes.
-std::vector<std::pair<std::string, StepPicture>> pictures_of_findings(const ReportInput& input);
+std::vector<std::pair<std::string, StepPicture>> pictures_of_findings(const Conclusion& conclusion);
 
 }  // namespace faultline::reports

@@ -10,6 +10,7 @@
 #include <span>
 
 #include "history/base/phrases.hpp"
+#include "history/stored_fields.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {
@@ -198,49 +199,29 @@ class StepDrawing {
   std::size_t undrawn_rows_ = 0;
 };
 
-Value texts_value(const std::vector<std::string>& texts) { return Value::list({texts.begin(), texts.end()}); }
-
-std::string stored_text(const Value& value) { return value.is_string() ? std::string(value.as_text()) : ""; }
-
-template <class Read>
-auto stored_list(const Value& value, Read read) {
-  constexpr std::size_t most_items = 500;
-  const std::span<const Value> all = value.is_list() ? value.as_list() : std::span<const Value>();
-  std::vector<decltype(read(value))> items;
-  for (const Value& item : all.first(std::min(all.size(), most_items))) items.push_back(read(item));
-  return items;
-}
-
-Value picture_row_value(const PictureRow& row) {
-  return Value::map({{"kind", name_of_kind(row.kind)},
-                     {"nodes", texts_value(row.nodes)},
-                     {"label", row.label},
-                     {"wrong", row.is_wrong}});
-}
-
-PictureRow stored_picture_row(const Value& value) {
-  const auto* const name = std::ranges::find(row_kind_names, stored_text(value.get("kind")));
-  return {.kind = name == row_kind_names.end() ? RowKind::event : static_cast<RowKind>(name - row_kind_names.begin()),
-          .nodes = stored_list(value.get("nodes"), stored_text),
-          .label = stored_text(value.get("label")),
-          .is_wrong = value.get("wrong") == Value(true)};
-}
-
-Value picture_step_value(const PictureStep& step) {
-  std::vector<Value> rows(step.rows.size());
-  std::ranges::transform(step.rows, rows.begin(), picture_row_value);
-  return Value::map(
-      {{"text", step.text}, {"time", step.time}, {"rows", Value::list(std::move(rows))}, {"finding", step.is_finding}});
-}
-
-PictureStep stored_picture_step(const Value& value) {
-  return {.text = stored_text(value.get("text")),
-          .time = stored_text(value.get("time")),
-          .rows = stored_list(value.get("rows"), stored_picture_row),
-          .is_finding = value.get("finding") == Value(true)};
-}
-
 }  // namespace
+
+void list_fields(auto& io, PictureRow& row) {
+  io("kind", stored_fields::as_word(row.kind, row_kind_names));
+  io("nodes", row.nodes);
+  io("label", row.label);
+  io("wrong", row.is_wrong);
+}
+
+void list_fields(auto& io, PictureStep& step) {
+  io("text", step.text);
+  io("time", step.time);
+  io("rows", step.rows);
+  io("finding", step.is_finding);
+}
+
+void list_fields(auto& io, StepPicture& picture) {
+  io("nodes", picture.nodes);
+  io("earlier", picture.earlier);
+  io("first", picture.first_number);
+  io("steps", picture.steps);
+  io("caption", picture.caption);
+}
 
 void draw_step_picture(HtmlWriter& html, const StepPicture& picture) {
   if (!picture.steps.empty()) StepDrawing(html, picture).draw();
@@ -253,23 +234,12 @@ std::string step_picture_style() {
   return css + "\n";
 }
 
-Value picture_value(const StepPicture& picture) {
-  std::vector<Value> steps(picture.steps.size());
-  std::ranges::transform(picture.steps, steps.begin(), picture_step_value);
-  return Value::map({{"nodes", texts_value(picture.nodes)},
-                     {"earlier", texts_value(picture.earlier)},
-                     {"first", static_cast<std::int64_t>(picture.first_number)},
-                     {"steps", Value::list(std::move(steps))},
-                     {"caption", picture.caption}});
-}
+Value picture_value(const StepPicture& picture) { return stored_fields::stored_value(picture); }
 
 StepPicture stored_picture(const Value& value) {
-  const std::int64_t first = value.get("first").is_integer() ? value.get("first").as_integer() : 1;
-  return {.nodes = stored_list(value.get("nodes"), stored_text),
-          .earlier = stored_list(value.get("earlier"), stored_text),
-          .first_number = static_cast<std::size_t>(std::max<std::int64_t>(first, 1)),
-          .steps = stored_list(value.get("steps"), stored_picture_step),
-          .caption = stored_text(value.get("caption"))};
+  auto picture = stored_fields::read_stored<StepPicture>(value, {.most_items = 500});
+  if (stored_fields::as_number(value.get("first")) < 1) picture.first_number = 1;
+  return picture;
 }
 
 }  // namespace faultline::reports

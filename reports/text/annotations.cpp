@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "conclusion.hpp"
 #include "escapes.hpp"
 #include "run/goal_list.hpp"
 #include "story.hpp"
@@ -32,15 +33,15 @@ std::string gap_warning(const ReportInput& input) {
 
 }  // namespace
 
-std::string render_annotations(const ReportInput& input) {
+std::string render_annotations(const Conclusion& conclusion) {
+  const ReportInput& input = conclusion.input;
   if (tone(input) == Tone::good) return gap_warning(input);
-  std::vector<Finding> found =
-      effective_verdict(input) == VerdictKind::invalid ? findings(input) : std::vector<Finding>();
-  if (found.empty()) return line(headline(input), contradiction(input));
+  std::vector<Finding> found = conclusion.findings;
+  if (found.empty()) return line(conclusion.headline, conclusion.sentence);
   std::vector<std::string> lines;
   const auto add_line = [&](const Finding& finding) {
     const std::string key = finding.key.is_null() ? "" : " " + show_key(finding.key, 80);
-    const std::string sentence = lines.empty() ? contradiction(input) : finding.sentence;
+    const std::string sentence = lines.empty() ? conclusion.sentence : finding.sentence;
     lines.push_back(line(headline_of(input, finding) + key + " " + outside(finding.detector), sentence));
   };
   for (const Finding& finding : found) add_line(finding);
@@ -53,7 +54,7 @@ std::string render_annotations(const ReportInput& input) {
   const std::size_t shown = total > max_annotations ? max_annotations - 1 : total;
   std::string text;
   for (std::size_t i = 0; i < shown; ++i) text += lines[i];
-  if (total > shown) text += line(headline(input), fmt::format("and {} more", total - shown));
+  if (total > shown) text += line(conclusion.headline, fmt::format("and {} more", total - shown));
   return text;
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "conclusion.hpp"
 #include "escapes.hpp"
 #include "prefix_lines.hpp"
 #include "properties/property_list.hpp"
@@ -63,8 +64,9 @@ std::string failure_element(const ReportInput& input, const Finding& finding, co
                      xml(message), xml_lines(body + last_lines));
 }
 
-std::string result_element(const ReportInput& input) {
-  const std::string message = xml(contradiction(input));
+std::string result_element(const Conclusion& conclusion) {
+  const ReportInput& input = conclusion.input;
+  const std::string message = xml(conclusion.sentence);
   const std::string body = command_lines(input);
   switch (tone(input)) {
     case Tone::good: return {};
@@ -73,16 +75,17 @@ std::string result_element(const ReportInput& input) {
     case Tone::unknown: return fmt::format("      <skipped message=\"{}\"/>\n", message);
     case Tone::bad: break;
   }
-  return failure_element(input, findings(input).front(), contradiction(input), body);
+  return failure_element(input, conclusion.findings.front(), conclusion.sentence, body);
 }
 
 }  // namespace
 
-std::string render_junit(const ReportInput& input) {
+std::string render_junit(const Conclusion& conclusion) {
+  const ReportInput& input = conclusion.input;
   const Tone t = tone(input);
   const auto one_if = [&](Tone wanted) { return t == wanted ? 1 : 0; };
   const double time = input.verdict ? std::chrono::duration<double>(input.verdict->cost.time).count() : 0;
-  const std::vector<Finding> found = t == Tone::bad ? findings(input) : std::vector<Finding>();
+  const std::vector<Finding>& found = conclusion.findings;
   const std::string counts = fmt::format("tests=\"{}\" failures=\"{}\" errors=\"{}\" skipped=\"{}\" time=\"{:.3f}\"",
                                          std::max<std::size_t>(found.size(), 1), found.size(), one_if(Tone::broken),
                                          one_if(Tone::unknown), time);
@@ -100,11 +103,11 @@ std::string render_junit(const ReportInput& input) {
   add_property("operations", outcomes_text(*input.history));
   for (const std::string& gap : gap_lines(input)) add_property("not tested", xml(gap));
   for (const auto& [label, part] : qualifications(input)) add_property(label, xml(spoken(part)));
-  text += properties_for_junit(run_properties(input));
+  text += properties_for_junit(conclusion.checks);
   text += "    </properties>\n";
   text += fmt::format("    <testcase classname=\"{}\" name=\"{}\" time=\"{:.3f}\">\n", xml(class_name(input)),
                       property(input), time);
-  text += result_element(input) + "    </testcase>\n";
+  text += result_element(conclusion) + "    </testcase>\n";
   for (std::size_t i = 1; i < found.size(); ++i) {
     text += fmt::format("    <testcase classname=\"{}\" name=\"{}\" time=\"0.000\">\n", xml(class_name(input)),
                         xml(outside(found[i].cause, 500)));

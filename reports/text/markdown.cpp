@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "conclusion.hpp"
 #include "escapes.hpp"
 #include "facts.hpp"
 #include "prefix_caveat.hpp"
@@ -26,9 +27,9 @@ constexpr std::size_t max_bytes = 60'000;
 constexpr std::size_t max_rows = 40;
 constexpr std::size_t max_findings = 5;
 
-std::string facts_table(const ReportInput& input) {
+std::string facts_table(const Conclusion& conclusion) {
   std::string text = "| | |\n|---|---|\n";
-  for (const Fact& fact : facts(input)) text += "| " + prose(fact.label) + " | " + code(fact.value) + " |\n";
+  for (const Fact& fact : facts(conclusion)) text += "| " + prose(fact.label) + " | " + code(fact.value) + " |\n";
   return text;
 }
 
@@ -140,14 +141,15 @@ std::string markdown_without_commands(std::string_view markdown) {
   return std::string(markdown.substr(0, markdown.rfind(reproduce_heading)));
 }
 
-std::string render_markdown(const ReportInput& input) {
-  const std::vector<Finding> found = findings(input);
-  std::string text = "## " + prose(headline(input)) + "\n\n" + prose(contradiction(input)) + "\n\n" +
+std::string render_markdown(const Conclusion& conclusion) {
+  const ReportInput& input = conclusion.input;
+  const std::vector<Finding>& found = conclusion.findings;
+  std::string text = "## " + prose(conclusion.headline) + "\n\n" + prose(conclusion.sentence) + "\n\n" +
                      (caveat(input).empty() ? "" : prose(caveat(input)) + "\n\n");
   if (!found.empty() && !advice_line(found.front()).empty()) text += prose(advice_line(found.front())) + "\n\n";
   for (const std::string& gap : gap_lines_without_properties(input)) text += "Not tested: " + prose(gap) + "\n\n";
   for (const Qualification& one : qualifications(input)) text += prose(outside(one.line(), 500)) + "\n\n";
-  text += checks_for_markdown(run_properties(input)) + facts_table(input);
+  text += checks_for_markdown(conclusion.checks) + facts_table(conclusion);
   std::string commands_text;
   for (const Command& command : commands(input))
     commands_text += command.line + (command.note.empty() ? "" : "  # " + command.note) + "\n";

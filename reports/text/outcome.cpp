@@ -5,34 +5,33 @@
 #include <faultline/identity.hpp>
 #include <faultline/outcome.hpp>
 
+#include "conclusion.hpp"
+#include "history/stored_fields.hpp"
 #include "properties/program_properties.hpp"
+#include "stored/verdict.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
 namespace faultline {
+
+using stored_fields::as_string;
+using stored_fields::items_in;
+
 namespace {
 
-std::string text_field_of(const Value& object, std::string_view field) {
-  return object.get(field).is_string() ? std::string(object.get(field).as_text()) : std::string();
-}
-
-std::span<const Value> list_field_of(const Value& object, std::string_view field) {
-  return object.get(field).is_list() ? object.get(field).as_list() : std::span<const Value>();
-}
-
 Finding stored_finding(const Value& entry, std::string_view class_field) {
-  Finding finding{.detector = text_field_of(entry, class_field),
-                  .sentence = text_field_of(entry, "sentence"),
-                  .signature = text_field_of(entry, "signature"),
-                  .cause = text_field_of(entry, "cause"),
-                  .symptom_of = text_field_of(entry, "symptom_of"),
+  Finding finding{.detector = as_string(entry.get(class_field)),
+                  .sentence = as_string(entry.get("sentence")),
+                  .signature = as_string(entry.get("signature")),
+                  .cause = as_string(entry.get("cause")),
+                  .symptom_of = as_string(entry.get("symptom_of")),
                   .kind = failure_kind_named(entry.get("kind")).value_or(FailureKind::other),
                   .follows_skew = entry.get("follows_skew") == Value(true)};
-  finding.key_line = text_field_of(entry, "log_line");
+  finding.key_line = as_string(entry.get("log_line"));
   if (!finding.signature.empty()) finding.origin = Origin::nodes;
-  if (text_field_of(entry, "origin") == "simulator") finding.origin = Origin::simulator;
+  if (as_string(entry.get("origin")) == "simulator") finding.origin = Origin::simulator;
   if (entry.get("time").is_integer()) finding.time = Instant(Duration(entry.get("time").as_integer()));
-  for (const Value& node : list_field_of(entry, "nodes")) {
+  for (const Value& node : items_in(entry.get("nodes"))) {
     if (node.is_string()) finding.nodes.emplace_back(node.as_text());
   }
   return finding;
@@ -41,7 +40,7 @@ Finding stored_finding(const Value& entry, std::string_view class_field) {
 std::vector<Finding> stored_findings(const Value& verdict) {
   std::vector<Finding> found;
   const auto read = [&](std::string_view list, std::string_view class_field) {
-    for (const Value& entry : list_field_of(verdict, list)) {
+    for (const Value& entry : items_in(verdict.get(list))) {
       Finding finding = stored_finding(entry, class_field);
       const bool is_new = std::ranges::count(found, finding_name(finding), finding_name) == 0;
       if (is_new && !finding.detector.empty()) found.push_back(std::move(finding));
@@ -73,17 +72,18 @@ int exit_code(const RunOutcome& outcome) {
 
 int exit_code(const ReportInput& input) { return exit_code(outcome_of(input)); }
 
-RunOutcome outcome_of(const ReportInput& input) {
+RunOutcome outcome_of(const Conclusion& conclusion) {
+  const ReportInput& input = conclusion.input;
   RunOutcome outcome{.is_interrupted = input.ending == Ending::interrupted};
   if (input.verdict) outcome.history_verdict = reports::history_verdict(input);
   if (input.run) outcome.directory = input.run->directory;
   const VerdictKind kind = reports::effective_verdict(input);
-  if (kind == VerdictKind::invalid) outcome.findings = reports::findings(input);
+  if (kind == VerdictKind::invalid) outcome.findings = conclusion.findings;
   for (Finding& finding : outcome.findings) finding.anomaly = nullptr;
   if (input.ending == Ending::harness_failure) {
-    outcome.harness_error = input.failure.empty() ? contradiction(input) : input.failure;
+    outcome.harness_error = input.failure.empty() ? conclusion.sentence : input.failure;
   } else if (kind == VerdictKind::unknown) {
-    outcome.unknown_reason = contradiction(input);
+    outcome.unknown_reason = conclusion.sentence;
   } else if (!input.unwritten.empty()) {
     outcome.harness_error = input.unwritten.front();
   }
@@ -92,20 +92,23 @@ RunOutcome outcome_of(const ReportInput& input) {
 
 RunOutcome read_outcome(std::string_view verdict_json) {
   const auto parsed = parse_json(verdict_json);
-  if (!parsed || !parsed.value().is_map()) return {.harness_error = "it left no result"};
-  const Value& verdict = parsed.value();
-  const std::string ending = text_field_of(verdict, "ending"), reason = text_field_of(verdict, "reason");
+  return stored::outcome_in(parsed ? parsed.value() : Value());
+}
+
+RunOutcome stored::outcome_in(const Value& verdict) {
+  if (!verdict.is_map()) return {.harness_error = "it left no result"};
+  const std::string ending = as_string(verdict.get("ending")), reason = as_string(verdict.get("reason"));
   RunOutcome outcome{.findings = stored_findings(verdict),
-                     .harness_error = text_field_of(verdict, "error"),
+                     .harness_error = as_string(verdict.get("error")),
                      .is_interrupted = ending == "interrupted",
-                     .directory = text_field_of(verdict, "run")};
+                     .directory = as_string(verdict.get("run"))};
   for (const VerdictKind kind : {VerdictKind::valid, VerdictKind::unknown, VerdictKind::invalid}) {
-    if (text_field_of(verdict, "history_verdict") == to_string(kind)) outcome.history_verdict = kind;
+    if (as_string(verdict.get("history_verdict")) == to_string(kind)) outcome.history_verdict = kind;
   }
   const Value& unwritten = verdict.get("unwritten");
   if (ending == "harness-failure") {
     if (outcome.harness_error.empty()) outcome.harness_error = reason;
-  } else if (text_field_of(verdict, "verdict") == "unknown") {
+  } else if (as_string(verdict.get("verdict")) == "unknown") {
     outcome.unknown_reason = reason.empty() ? "It is undecided." : reason;
   } else if (unwritten.is_list() && !unwritten.as_list().empty() && unwritten.as_list().front().is_string()) {
     outcome.harness_error = unwritten.as_list().front().as_text();

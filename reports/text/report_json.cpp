@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "conclusion.hpp"
 #include "facts.hpp"
 #include "json_writer.hpp"
 #include "run/faults.hpp"
@@ -31,12 +32,13 @@ void write_facts_list(JsonWriter& json, std::string_view name, const std::vector
   json.close();
 }
 
-void write_words(JsonWriter& json, const ReportInput& input) {
-  json.key("headline").string(headline(input)).key("sentence").string(contradiction(input));
+void write_words(JsonWriter& json, const Conclusion& conclusion) {
+  const ReportInput& input = conclusion.input;
+  json.key("headline").string(conclusion.headline).key("sentence").string(conclusion.sentence);
   json.key("scope").string(scope(input));
-  write_facts_list(json, "facts", facts(input));
+  write_facts_list(json, "facts", facts(conclusion));
   write_facts_list(json, "configuration", configuration(input));
-  const std::vector<Finding> found = findings(input);
+  const std::vector<Finding>& found = conclusion.findings;
   json.key("findings").open_list();
   for (std::size_t i = 0; i < std::min(found.size(), most_findings); ++i) {
     json.open_object(true).key("class").string(outside(found[i].detector)).key("key");
@@ -142,11 +144,12 @@ void write_nodes(JsonWriter& json, const ReportInput& input) {
 
 }  // namespace
 
-std::string render_report_json(const ReportInput& input) {
+std::string render_report_json(const Conclusion& conclusion) {
+  const ReportInput& input = conclusion.input;
   JsonWriter json;
   json.open_object().key("schema").number(1).key("verdict").string(to_string(effective_verdict(input)));
-  json.key("exit_code").integer(exit_code(input)).key("utc").text_or_null(input.utc);
-  write_words(json, input);
+  json.key("exit_code").integer(exit_code(conclusion)).key("utc").text_or_null(input.utc);
+  write_words(json, conclusion);
   const Coverage c = coverage(*input.history);
   json.key("coverage").open_object(true).key("operations").number(c.operations).key("under_fault");
   json.number(c.under_fault).key("ok").number(c.ok).key("fail").number(c.fail).key("info").number(c.open).close();
@@ -165,7 +168,7 @@ std::string render_report_json(const ReportInput& input) {
   json.close();
   write_nodes(json, input);
   json.key("pictures").open_list();
-  for (const auto& [cause, picture] : pictures_of_findings(input))
+  for (const auto& [cause, picture] : pictures_of_findings(conclusion))
     json.open_object(true).key("cause").string(cause).key("picture").value(picture_value(picture)).close();
   json.close().key("artefacts").open_list();
   if (input.run) {

@@ -8,6 +8,7 @@
 
 #include <faultline/tested.hpp>
 
+#include "conclusion.hpp"
 #include "facts.hpp"
 #include "history/base/phrases.hpp"
 #include "isolation.hpp"
@@ -107,14 +108,15 @@ std::string effect_of(const ReportInput& input) {
 
 }  // namespace
 
-std::string render_terminal(const ReportInput& input, const TerminalStyle& style) {
+std::string render_terminal(const Conclusion& conclusion, const TerminalStyle& style) {
+  const ReportInput& input = conclusion.input;
   const Painter paint(tone(input), style);
-  const std::vector<Finding> found =
-      effective_verdict(input) == VerdictKind::invalid ? findings(input) : std::vector<Finding>();
-  std::string text = paint.bold(headline(input)) + (found.empty() ? about(input) : about(found.front(), input)) + "\n";
-  const std::string sentence = contradiction(input);
+  const std::vector<Finding>& found = conclusion.findings;
+  std::string text =
+      paint.bold(conclusion.headline) + (found.empty() ? about(input) : about(found.front(), input)) + "\n";
+  const std::string& sentence = conclusion.sentence;
   text += sentence + "\n";
-  const std::vector<Property> properties = run_properties(input);
+  const std::vector<Property>& properties = conclusion.checks;
   for (const std::string& gap : gap_lines_without_properties(input))
     text += paint.dim("not tested:") + " " + gap + "\n";
   for (const auto& [label, part] : qualifications(input))

@@ -43,6 +43,7 @@
 #include <faultline/node_cause.hpp>
 #include <faultline/tested.hpp>
 
+#include "conclusion.hpp"
 #include "history/raft/rule_notes.hpp"
 #include "isolation.hpp"
 #include "json_writer.hpp"
@@ -327,7 +328,8 @@ std::string_view origin_field(const Finding& finding) {
   FL_ASSERT(false && "unknown origin");
 }
 
-void write_findings(JsonWriter& json, const ReportInput& input) {
+void write_findings(JsonWriter& json, const Conclusion& conclusion) {
+  const ReportInput& input = conclusion.input;
   const auto write_texts = [&json](std::string_view name, const std::vector<std::string>& texts) {
     json.key(name).open_list();
     for (const std::string& text : texts) json.string(outside(text, 500));
@@ -335,7 +337,7 @@ void write_findings(JsonWriter& json, const ReportInput& input) {
   };
   json.key("history_verdict").text_or_null(input.verdict ? to_string(history_verdict(input)) : "");
   json.key("findings").open_list();
-  for (const Finding& finding : findings(input)) {
+  for (const Finding& finding : conclusion.findings) {
     json.open_object().key("class").string(finding.detector).key("cause").string(finding.cause);
     json.key("origin").string(origin_field(finding)).key("sentence").string(finding.sentence);
     json.key("count").number(finding.count);
@@ -405,7 +407,8 @@ std::string_view ending_word(Ending ending) {
 
 }  // namespace
 
-std::string render_verdict_json(const ReportInput& input) {
+std::string render_verdict_json(const Conclusion& conclusion) {
+  const ReportInput& input = conclusion.input;
   JsonWriter json;
   const VerdictKind kind = effective_verdict(input);
   json.open_object()
@@ -414,15 +417,15 @@ std::string render_verdict_json(const ReportInput& input) {
       .key("verdict")
       .string(to_string(kind))
       .key("exit_code")
-      .integer(exit_code(input));
+      .integer(exit_code(conclusion));
   json.key("ending")
       .string(ending_word(input.ending))
       .key("headline")
-      .string(headline(input))
+      .string(conclusion.headline)
       .key("property")
       .string(property(input));
   const bool plainly_valid = kind == VerdictKind::valid && input.ending == Ending::judged;
-  json.key("reason").text_or_null(plainly_valid ? "" : contradiction(input));
+  json.key("reason").text_or_null(plainly_valid ? "" : conclusion.sentence);
   json.key("vacuous").boolean(!input.vacuous.empty());
   json.key("untested").boolean(shows_nothing(input));
   if (input.verdict) json.key("search_verdict").string(to_string(searched(*input.verdict)));
@@ -435,10 +438,10 @@ std::string render_verdict_json(const ReportInput& input) {
   write_totals(json, input);
   if (const Isolation* isolation = isolation_of(input)) write_isolation(json, *isolation);
   write_consistency(json, input);
-  if (const auto properties = run_properties(input); !properties.empty())
+  if (const auto& properties = conclusion.checks; !properties.empty())
     write_properties(json.key("properties"), properties);
   write_goals(json, input);
-  write_findings(json, input);
+  write_findings(json, conclusion);
   write_assertions(json, *input.history);
   write_met_situations(json, *input.history);
   if (!counters(input).empty()) {

@@ -23,7 +23,7 @@ using reports::RunChart;
 using Texts = std::vector<std::string>;
 
 RunChart chart_of(const samples::Sample& sample) {
-  return reports::run_chart(sample.input, reports::run_account(*sample.history)).value_or(RunChart());
+  return reports::run_chart(Conclusion(sample.input), reports::run_account(*sample.history)).value_or(RunChart());
 }
 
 // "killed 3-8", with the times rounded to seconds.

@@ -3,16 +3,14 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include <spawn.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cstdlib>
 
 #include "adapters/options/units.hpp"
+#include "adapters/platform/child_start.hpp"
 #include "adapters/platform/spelling.hpp"
-
-extern char** environ;
 
 namespace faultline::cli {
 
@@ -64,13 +62,9 @@ void print_result(const ReportInput& input, const std::string& recurrence, Conso
 void open_in_browser(const std::string& what, Console& console) {
   const bool address = what.find("://") != std::string::npos;
   const std::string path = address ? what : std::filesystem::absolute(what).string();
-  std::string program = "xdg-open";
-  std::string argument = path;
-  char* const arguments[] = {program.data(), argument.data(), nullptr};
-  pid_t child = 0;
-  if (::posix_spawnp(&child, program.c_str(), nullptr, nullptr, arguments, environ) != 0) {
-    console.note(fmt::format("cannot open {}: xdg-open is not installed", path));
-  }
+  const ChildCommand command{
+      .program = "xdg-open", .words = {path}, .outlives_parent = true, .has_own_group = false, .must_execute = true};
+  if (!start_child(command, {})) console.note(fmt::format("cannot open {}: xdg-open is not installed", path));
 }
 
 }  // namespace faultline::cli

@@ -87,7 +87,8 @@ bool start_attempt(JobPool& pool, const Matrix& matrix, const RunJob& job, const
     }
     std::error_code no_link;
     fs::remove(attempt / "latest", no_link);  // a link is of no use in an artifact store
-    job.then({std::move(record), attempt, directory_in(matrix, job.spec, ended.child.printed()), has_met_deadline});
+    const std::string directory = record.printed_directory;
+    job.then({std::move(record), attempt, directory, has_met_deadline});
   };
   return pool.start(command_for(matrix, job, attempt), attempt, limit_of(matrix, job), finish);
 }

@@ -10,8 +10,8 @@
 #include <ranges>
 
 #include "history/base/phrases.hpp"
+#include "history/stored_fields.hpp"
 #include "nemesis/episode_records.hpp"
-#include "nemesis/fields.hpp"
 #include "reports/run/faults.hpp"
 
 namespace faultline::runner {

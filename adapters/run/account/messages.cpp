@@ -7,7 +7,7 @@
 #include <fstream>
 
 #include "adapters/live/message_log.hpp"
-#include "nemesis/fields.hpp"
+#include "history/stored_fields.hpp"
 #include "record/node_logs.hpp"
 
 namespace faultline::runner {

@@ -7,9 +7,9 @@
 #include <algorithm>
 
 #include "history/faults/leaders.hpp"
+#include "history/stored_fields.hpp"
 #include "nemesis/episode_records.hpp"
 #include "nemesis/episode_words.hpp"
-#include "nemesis/fields.hpp"
 #include "reports/stored/test_steps.hpp"
 
 namespace faultline::runner {

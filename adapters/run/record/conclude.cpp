@@ -13,17 +13,21 @@
 #include "adapters/platform/spelling.hpp"
 #include "evidence.hpp"
 #include "history/base/phrases.hpp"
+#include "history/stored_fields.hpp"
 #include "known_bugs.hpp"
 #include "node_logs.hpp"
 #include "online_watch.hpp"
 #include "reports/causes/broken_rules.hpp"
 #include "reports/properties/program_properties.hpp"
+#include "reports/stored/verdict.hpp"
 #include "reports/stored/versions.hpp"
 #include "results/judge.hpp"
 #include "results/run_files.hpp"
 #include "run_info.hpp"
 
 namespace faultline::runner {
+
+using stored_fields::as_string;
 
 namespace {
 
@@ -38,11 +42,6 @@ struct Remembered {
   std::vector<TestGoal> goals = {};
   std::vector<Property> properties = {};
 };
-
-std::string text_in(const Value& object, std::string_view field) {
-  const Value& value = object.get(field);
-  return value.is_string() ? std::string(value.as_text()) : std::string();
-}
 
 std::size_t count_in(const Value& object, std::string_view field) {
   const Value& value = object.get(field);
@@ -61,7 +60,7 @@ std::optional<OnlineInfo> online_in(const Value& verdict) {
                     .keys = count_in(seen, "keys"),
                     .keys_relaxed = count_in(seen, "keys_relaxed"),
                     .keys_given_up = count_in(seen, "keys_given_up"),
-                    .reason = text_in(seen, "reason")};
+                    .reason = as_string(seen.get("reason"))};
   if (!seen.get("violations").is_list()) return online;
   for (const Value& found : seen.get("violations").as_list()) {
     online.violations.push_back({.key = found.get("key"),
@@ -79,14 +78,14 @@ Remembered remembered(const RunDirectory& directory) {
   const auto parsed = parse_json(text.value());
   if (!parsed || !parsed.value().is_map()) return found;
   const Value& verdict = parsed.value();
-  const RunOutcome outcome = read_outcome(text.value());
+  const RunOutcome outcome = stored::outcome_in(verdict);
   found.cut_short = outcome.is_interrupted;
-  found.utc = text_in(verdict, "utc");
+  found.utc = as_string(verdict.get("utc"));
   // Files that were missing are written anew, so that error is not remembered.
-  if (text_in(verdict, "ending") == "harness-failure") found.failure = outcome.harness_error;
+  if (as_string(verdict.get("ending")) == "harness-failure") found.failure = outcome.harness_error;
   found.online = online_in(verdict);
-  found.goals = read_goals(text.value());
-  found.properties = read_properties(text.value());
+  found.goals = stored::goals_in(verdict);
+  found.properties = stored::properties_in(verdict);
   // The model program is asked again, and may have been corrected since it failed.
   for (const Property& property : found.properties) {
     if (reports::is_of_program(property) && property.doubt == found.failure) found.failure.clear();

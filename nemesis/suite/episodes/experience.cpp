@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "fields.hpp"
+#include "history/stored_fields.hpp"
 #include "words.hpp"
 
 namespace faultline::composed {
@@ -22,29 +22,6 @@ std::vector<std::string> items_of(const ComposedEpisode& episode) {
 
 void add_counts(Experience::Counts& sum, const Experience::Counts& more) {
   for (const auto& [name, count] : more) sum[name] += count;
-}
-
-template <class Map, class Convert>
-Value map_value(const Map& map, Convert convert) {
-  std::vector<Value::Entry> entries;
-  entries.reserve(map.size());
-  for (const auto& [name, item] : map) entries.emplace_back(name, convert(item));
-  return Value::map(std::move(entries));
-}
-
-Value counts_value(const Experience::Counts& counts) { return map_value(counts, count_value); }
-
-Experience::Counts counts_in(const Value& value) {
-  Experience::Counts counts;
-  for (const auto& [name, count] : entries_in(value)) counts[as_string(name)] = as_count(count);
-  return counts;
-}
-
-Value sweep_value(const Experience::Sweep& sweep) {
-  return Value::map({{"calls", count_value(sweep.calls)},
-                     {"has_end", sweep.has_end},
-                     {"tries", counts_value(sweep.tries)},
-                     {"hit", list_of_strings(sweep.hit)}});
 }
 
 }  // namespace
@@ -121,40 +98,29 @@ Duration Experience::election_time() const {
   return std::chrono::milliseconds(sorted[sorted.size() / 2]);
 }
 
-Value Experience::to_value() const {
-  std::vector<Value> elections;
-  std::ranges::transform(elections_ms, std::back_inserter(elections), count_value);
-  return Value::map({{"count", count_value(episodes)},
-                     {"ms", count_value(milliseconds)},
-                     {"parts", map_value(space, counts_value)},
-                     {"pairs", counts_value(pairs)},
-                     {"uses", counts_value(uses)},
-                     {"costs_ms", counts_value(costs)},
-                     {"situations", counts_value(situations)},
-                     {"sweeps", map_value(sweeps, sweep_value)},
-                     {"lacks", map_value(lacks, std::identity())},
-                     {"elections_ms", Value::list(std::move(elections))},
-                     {"unseen_writes", unseen_writes}});
+void list_fields(auto& io, Experience::Sweep& sweep) {
+  io("calls", sweep.calls);
+  io("has_end", sweep.has_end);
+  io("tries", sweep.tries);
+  io("hit", sweep.hit);
 }
 
-Experience Experience::from_value(const Value& value) {
-  Experience read{.episodes = as_count(value.get("count")),
-                  .milliseconds = as_count(value.get("ms")),
-                  .pairs = counts_in(value.get("pairs")),
-                  .uses = counts_in(value.get("uses")),
-                  .costs = counts_in(value.get("costs_ms")),
-                  .situations = counts_in(value.get("situations")),
-                  .unseen_writes = as_string(value.get("unseen_writes"))};
-  for (const auto& [part, words] : entries_in(value.get("parts"))) read.space[as_string(part)] = counts_in(words);
-  for (const auto& [name, sweep] : entries_in(value.get("sweeps"))) {
-    read.sweeps[as_string(name)] = {.calls = as_count(sweep.get("calls")),
-                                    .has_end = sweep.get("has_end") == Value(true),
-                                    .tries = counts_in(sweep.get("tries")),
-                                    .hit = strings_in<std::set<std::string>>(sweep.get("hit"))};
-  }
-  for (const auto& [name, reason] : entries_in(value.get("lacks"))) read.lacks[as_string(name)] = as_string(reason);
-  std::ranges::transform(items_in(value.get("elections_ms")), std::back_inserter(read.elections_ms), as_count);
-  return read;
+void list_fields(auto& io, Experience& experience) {
+  io("count", experience.episodes);
+  io("ms", experience.milliseconds);
+  io("parts", experience.space);
+  io("pairs", experience.pairs);
+  io("uses", experience.uses);
+  io("costs_ms", experience.costs);
+  io("situations", experience.situations);
+  io("sweeps", experience.sweeps);
+  io("lacks", experience.lacks);
+  io("elections_ms", experience.elections_ms);
+  io("unseen_writes", experience.unseen_writes);
 }
+
+Value Experience::to_value() const { return stored_value(*this); }
+
+Experience Experience::from_value(const Value& value) { return read_stored<Experience>(value); }
 
 }  // namespace faultline::composed

@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 
 #include "drawing/draw.hpp"
-#include "nemesis/fields.hpp"
+#include "history/stored_fields.hpp"
 #include "nemesis/suite/stage/stage.hpp"
 #include "scenario.hpp"
 

@@ -294,7 +294,7 @@ TEST(CampaignRecord, OnlyAResultThatAgreesWithItsExitCodeCounts) {
       read_outcome(matrix, matrix.runs[0], 1,
                    R"({"exit_code":1,"failures":[{"seed":1,"detectors":["I:RD"],"reason":"n1","run":"o/x"}]})");
   EXPECT_EQ(failed.findings.at(0).cause, "I:RD");
-  EXPECT_EQ(directory_in(matrix, matrix.runs[0], R"({"failures":[{"run":"o/x"}]})"), "o/x");
+  EXPECT_EQ(read_outcome(matrix, matrix.runs[0], 1, R"({"failures":[{"run":"o/x"}]})").printed_directory, "o/x");
 }
 
 TEST(CampaignRecord, TheShapeIsOfTheSmallestScenario) {

@@ -75,74 +75,58 @@ void add_earlier_nights(CampaignFinding& finding, const std::vector<PastCampaign
 
 }  // namespace
 
-std::string to_json(const PastCampaign& record) {
-  const CampaignNight& c = record.counts;
-  Json object{{"schema", 1},          {"name", record.name}, {"utc", c.utc},
-              {"verdict", c.verdict}, {"runs", c.runs},      {"valid", c.valid}};
-  object["new"] = c.fresh;
-  object["known"] = c.known;
-  object["unknown"] = c.unknown;
-  object["broken"] = c.broken;
-  object["seconds"] = c.seconds;
-  object["seconds_per_simulated"] = record.seconds_per_simulated;
-  object["seconds_beside_live"] = record.seconds_beside_live;
-  object["findings"] = Json::array();
-  for (const PastFinding& f : record.findings) {
-    object["findings"].push_back({{"id", f.id},
-                                  {"target", f.target},
-                                  {"workload", f.workload},
-                                  {"class", f.anomaly},
-                                  {"cause", f.cause},
-                                  {"known", f.known},
-                                  {"failed", f.failed},
-                                  {"runs", f.runs}});
-  }
-  object["cells"] = record.cells;
-  object["workloads"] = record.workloads;
-  if (!record.played.empty()) object["played"] = record.played;
-  if (!record.faults.empty()) object["faults"] = record.faults;
-  if (!c.commit.empty()) object["commit"] = c.commit;
-  if (!record.marks.empty()) object["marks"] = Json::parse(faultline::to_json(marks_to_value(record.marks)));
-  return object.dump(1, ' ', false, Json::error_handler_t::replace) + "\n";
+void list_fields(auto& io, PastFinding& finding) {
+  io("id", finding.id);
+  io("target", finding.target);
+  io("workload", finding.workload);
+  io("class", finding.anomaly);
+  io("cause", finding.cause);
+  io("known", finding.known);
+  io("failed", finding.failed);
+  io("runs", finding.runs);
 }
 
-Result<PastCampaign> past_from(std::string_view json) try {
-  const Json object = Json::parse(json);
-  if (object.at("schema").get<int>() != 1) return Error::environment("its schema is not 1");
-  PastCampaign record{.name = object.at("name").get<std::string>(), .counts = {}, .findings = {}, .cells = {}};
-  CampaignNight& c = record.counts;
-  c.utc = object.at("utc").get<std::string>();
-  c.verdict = object.at("verdict").get<std::string>();
-  c.runs = object.at("runs").get<std::size_t>();
-  c.valid = object.at("valid").get<std::size_t>();
-  c.fresh = object.at("new").get<std::size_t>();
-  c.known = object.at("known").get<std::size_t>();
-  c.unknown = object.at("unknown").get<std::size_t>();
-  c.broken = object.at("broken").get<std::size_t>();
-  c.seconds = object.at("seconds").get<double>();
-  record.seconds_per_simulated = object.value("seconds_per_simulated", 0.0);
-  record.seconds_beside_live = object.value("seconds_beside_live", 0.0);
-  for (const Json& f : object.at("findings")) {
-    record.findings.push_back({.id = f.at("id").get<std::string>(),
-                               .target = f.at("target").get<std::string>(),
-                               .workload = f.at("workload").get<std::string>(),
-                               .anomaly = f.at("class").get<std::string>(),
-                               .known = f.at("known").get<bool>(),
-                               .failed = f.at("failed").get<std::size_t>(),
-                               .runs = f.at("runs").get<std::size_t>(),
-                               .cause = f.value("cause", "")});
+void list_fields(auto& io, PastCampaign& night) {
+  io("name", night.name);
+  io("utc", night.counts.utc);
+  io("verdict", night.counts.verdict);
+  io("runs", night.counts.runs);
+  io("valid", night.counts.valid);
+  io("new", night.counts.fresh);
+  io("known", night.counts.known);
+  io("unknown", night.counts.unknown);
+  io("broken", night.counts.broken);
+  io("seconds", night.counts.seconds);
+  io("seconds_per_simulated", night.seconds_per_simulated);
+  io("seconds_beside_live", night.seconds_beside_live);
+  io("findings", night.findings);
+  io("cells", night.cells);
+  io("workloads", night.workloads);
+  io.if_set("played", night.played);
+  io.if_set("faults", night.faults);
+  io.if_set("commit", night.counts.commit);
+  io.if_set("marks", night.marks);
+}
+
+std::string to_json(const PastCampaign& record) {
+  stored_fields::FieldWriter<Json> io;
+  io("schema", 1);
+  io.all(record);
+  return io.object().dump(1, ' ', false, Json::error_handler_t::replace) + "\n";
+}
+
+Result<PastCampaign> past_from(std::string_view json) {
+  const auto parsed = parse_json(json);
+  if (!parsed) return Error::environment("it is not the record of a campaign: " + parsed.error().message);
+  const Value& stored = parsed.value();
+  for (const char* key : {"schema", "name", "utc", "verdict", "runs", "findings", "cells"}) {
+    if (stored.get(key).is_null())
+      return Error::environment(fmt::format("it is not the record of a campaign: it has no {}", key));
+    if (stored.get("schema") != Value(1)) return Error::environment("its schema is not 1");
   }
-  record.cells = object.at("cells").get<std::vector<std::string>>();
-  record.workloads = object.value("workloads", std::set<std::string>());
-  record.played = object.value("played", std::set<std::string>());
-  record.faults = object.value("faults", std::set<std::string>());
-  c.findings = record.findings.size();
-  c.commit = object.value("commit", "");
-  if (const auto marks = parse_json(object.value("marks", Json()).dump()))
-    record.marks = marks_from_value(marks.value());
+  auto record = stored_fields::read_stored<PastCampaign>(stored);
+  record.counts.findings = record.findings.size();
   return record;
-} catch (const nlohmann::json::exception& error) {
-  return Error::environment(fmt::format("it is not the record of a campaign: {}", error.what()));
 }
 
 PastCampaign past_of(const CampaignReport& report) {

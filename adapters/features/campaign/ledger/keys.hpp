@@ -1,5 +1,4 @@
-// Every key of a campaign file, by its table. The reader validates keys and suggests names from it, and
-// `faultline reference campaigns` prints it.
+// Every key of a campaign file, by its table. `faultline reference campaigns` prints it.
 #pragma once
 
 #include <vector>

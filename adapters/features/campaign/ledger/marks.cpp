@@ -3,16 +3,9 @@
 #include <algorithm>
 #include <array>
 
-#include "nemesis/fields.hpp"
-
 namespace faultline::campaign {
 
-using namespace stored_fields;
-
 namespace {
-
-constexpr auto names_of_marks =
-    std::to_array<std::string_view>({"untested", "passed", "harmed", "unconfirmed", "known", "failed", "regressed"});
 
 // A pass of its other variants says nothing about a failure.
 bool has_recovered(const TestMark& earlier, const TestMark& now) {
@@ -36,37 +29,6 @@ std::vector<std::string>* list_for(const TestMark& earlier, const TestMark& now,
 }
 
 }  // namespace
-
-std::string_view to_string(TestMark::Kind kind) { return names_of_marks.at(static_cast<std::size_t>(kind)); }
-
-Value marks_to_value(const TestMarks& marks) {
-  std::vector<Value::Entry> tests;
-  for (const auto& [test, mark] : marks) {
-    std::vector<Value::Entry> passed;
-    for (const auto& [variant, gaps] : mark.passed) passed.emplace_back(variant, list_of_strings(gaps));
-    tests.emplace_back(test, Value::map({{"mark", to_string(mark.kind)},
-                                         {"passed", Value::map(std::move(passed))},
-                                         {"failing", list_of_strings(mark.failing)},
-                                         {"out_of_reach", list_of_strings(mark.out_of_reach)},
-                                         {"refused", list_of_strings(mark.refused)}}));
-  }
-  return Value::map(std::move(tests));
-}
-
-TestMarks marks_from_value(const Value& value) {
-  TestMarks marks;
-  for (const auto& [test, stored] : entries_in(value)) {
-    TestMark& mark = marks[as_string(test)];
-    const auto* const name = std::ranges::find(names_of_marks, as_string(stored.get("mark")));
-    if (name != names_of_marks.end()) mark.kind = static_cast<TestMark::Kind>(name - names_of_marks.begin());
-    for (const auto& [variant, gaps] : entries_in(stored.get("passed")))
-      mark.passed[as_string(variant)] = strings_in<std::set<std::string>>(gaps);
-    mark.failing = strings_in<std::set<std::string>>(stored.get("failing"));
-    mark.out_of_reach = strings_in<std::set<std::string>>(stored.get("out_of_reach"));
-    mark.refused = strings_in<std::set<std::string>>(stored.get("refused"));
-  }
-  return marks;
-}
 
 // Settings that the baseline never had count as passed, or a change of a default would turn the comparison off.
 bool Baseline::has_passed(const std::string& test, const std::string& variant, const std::string& settings) const {

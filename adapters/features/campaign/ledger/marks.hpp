@@ -6,6 +6,8 @@
 
 #include <set>
 
+#include "history/stored_fields.hpp"
+
 namespace faultline::campaign {
 
 struct TestMark {
@@ -25,12 +27,24 @@ struct TestMark {
   std::set<std::string> out_of_reach = {};  // the variants that were blocked, or did not apply
   std::set<std::string> refused = {};       // the variants that a night has reported as refused by the server
 };
-std::string_view to_string(TestMark::Kind kind);
 
 using TestMarks = std::map<std::string, TestMark>;  // by test
 
-Value marks_to_value(const TestMarks& marks);
-TestMarks marks_from_value(const Value& value);
+inline constexpr auto names_of_marks =
+    std::to_array<std::string_view>({"untested", "passed", "harmed", "unconfirmed", "known", "failed", "regressed"});
+
+inline std::string_view to_string(TestMark::Kind kind) { return names_of_marks.at(static_cast<std::size_t>(kind)); }
+
+void list_fields(auto& io, TestMark& mark) {
+  io("mark", stored_fields::as_word(mark.kind, names_of_marks));
+  io("passed", mark.passed);
+  io("failing", mark.failing);
+  io("out_of_reach", mark.out_of_reach);
+  io("refused", mark.refused);
+}
+
+inline Value marks_to_value(const TestMarks& marks) { return stored_fields::stored_value(marks); }
+inline TestMarks marks_from_value(const Value& value) { return stored_fields::read_stored<TestMarks>(value); }
 
 struct Baseline {
   std::string utc = {}, commit = {};

@@ -11,7 +11,7 @@
 #include <optional>
 #include <set>
 
-#include "adapters/platform/toml_text.hpp"
+#include "adapters/platform/toml_table.hpp"
 #include "keys.hpp"
 #include "nemesis/suite/scripts/catalogue.hpp"
 #include "run_options.hpp"
@@ -57,7 +57,7 @@ void imply_target_by_name(Subject& target) {
 
 class Reader {
  public:
-  explicit Reader(MatrixFile& file) : file_(file) {}
+  Reader(MatrixFile& file, TomlProblems& problems) : file_(file), problems_(problems) {}
 
   void read_campaign(const toml::table& table) {
     read_keys(table);
@@ -68,30 +68,20 @@ class Reader {
   }
 
   void read_keys(const toml::table& table) {
-    for (const auto& [key, node] : table) {
-      const std::string name(key.str());
-      if (name == "name") {
-        if (const auto text = string_of(node, "name")) file_.matrix.name = *text;
-        if (!plain(file_.matrix.name))
-          problem(place_of(node.source()), "name: use only letters, digits, '-', '_' and '.'");
-      } else if (name == "history") {
-        if (const auto text = string_of(node, "history")) file_.matrix.history = *text;
-      } else if (name == "budget") {
-        if (const auto* budget = table_of(node, "budget")) read_budget(*budget);
-      } else if (name == "targets") {
-        if (const auto* targets = table_of(node, "targets")) read_targets(*targets);
-      } else if (name == "matrix" || name == "canary") {
-        each_table(node, name, [&](const toml::table& block) { file_.blocks.push_back(read_block(block, name)); });
-      } else if (name == "finding") {
-        each_table(node, name, [&](const toml::table& block) { read_finding(block); });
-      } else if (name == "hunt") {
-        if (const auto* hunt = table_of(node, "hunt")) read_hunt(*hunt);
-      } else if (name == "known") {
-        read_known_list(node);
-      } else {
-        problem(place_of(key.source()), fmt::format("unknown key '{}'{}", name, near_text(name, keys_in("Top level"))));
-      }
+    TomlTable top(&table, problems_);
+    if (const toml::node* name = top.find("name")) {
+      file_.matrix.name = string_of(*name, "name").value_or("");
+      if (!plain(file_.matrix.name)) top.complain("name", "name: use only letters, digits, '-', '_' and '.'");
     }
+    file_.matrix.history = text_in(top, "history");
+    if (const auto* budget = table_in(top, "budget")) read_budget({budget, problems_, "budget."});
+    if (const auto* targets = table_in(top, "targets")) read_targets(*targets);
+    // The order of the blocks is that of the runs, which stored results depend on.
+    each_table(top, "canary", [&](const toml::table& block) { file_.blocks.push_back(read_block(block, "canary")); });
+    each_table(top, "finding", [&](const toml::table& block) { read_finding(block); });
+    each_table(top, "matrix", [&](const toml::table& block) { file_.blocks.push_back(read_block(block, "matrix")); });
+    if (const auto* hunt = table_in(top, "hunt")) read_hunt({hunt, problems_, "hunt."});
+    if (const toml::node* known = top.find("known")) read_known_list(*known);
   }
 
   // For each etcd among the targets that have runs. REQUIRES: all targets are known.
@@ -142,18 +132,27 @@ class Reader {
     return node.as_table();
   }
 
-  template <class Take>
-  void each_table(const toml::node& node, std::string_view what, const Take& take) {
-    if (const auto* one = node.as_table()) return take(*one);
-    const auto* several = node.as_array();
-    if (several == nullptr) return problem(place_of(node.source()), fmt::format("{} is a table: [[{}]]", what, what));
-    for (const toml::node& item : *several) {
-      if (const auto* one = item.as_table()) {
-        take(*one);
-      } else {
-        problem(place_of(item.source()), fmt::format("{} is a table: [[{}]]", what, what));
-      }
-    }
+  std::string text_in(TomlTable& table, std::string_view key) {
+    return table.find(key) == nullptr ? "" : string_of(*table.find(key), key).value_or("");
+  }
+
+  std::vector<Item> texts_in(TomlTable& table, std::string_view key) {
+    return table.find(key) == nullptr ? std::vector<Item>() : texts_of(*table.find(key), key);
+  }
+
+  const toml::table* table_in(TomlTable& table, std::string_view key) {
+    return table.find(key) == nullptr ? nullptr : table_of(*table.find(key), key);
+  }
+
+  // The key has one table, or a list of them.
+  void each_table(TomlTable& table, std::string_view key, const std::function<void(const toml::table&)>& take) {
+    const auto take_one = [&](const toml::node& item) {
+      if (!item.is_table()) return problem(place_of(item.source()), fmt::format("{0} is a table: [[{0}]]", key));
+      take(*item.as_table());
+    };
+    const toml::node* const node = table.find(key);
+    if (node != nullptr && node->is_array()) std::ranges::for_each(*node->as_array(), take_one);
+    if (node != nullptr && !node->is_array()) take_one(*node);
   }
 
   // A text, or a list of texts; an inner list is one text with commas.
@@ -204,28 +203,20 @@ class Reader {
     return std::nullopt;
   }
 
-  void read_hunt(const toml::table& table) {
+  void read_hunt(TomlTable table) {
     Hunt& hunt = file_.matrix.hunt.emplace();
-    for (const auto& [key, node] : table) {
-      const Place place = place_of(node.source());
-      if (key == "target") {
-        file_.hunted = {string_of(node, "target").value_or(""), place};
-      } else if (key == "regressions") {
-        hunt.regressions = string_of(node, "regressions").value_or("");
-      } else if (key == "workloads") {
-        for (Item& item : texts_of(node, "workloads")) {
-          if (const std::string why = why_not_for({}, "workload", item.text); !why.empty()) problem(item.place, why);
-          hunt.workloads.push_back(std::move(item.text));
-        }
-      } else if (key == "seed" && node.value_or(std::int64_t{-1}) >= 0) {
-        hunt.seed = node.value_or(std::uint64_t{0});
-      } else {
-        problem(place, key == "seed" ? "hunt.seed: expected a whole number from 0"
-                                     : fmt::format("unknown key 'hunt.{}'{}", key.str(),
-                                                   near_text(key.str(), keys_in("[hunt]"))));
-      }
+    const toml::node* const target = table.find("target");
+    if (target == nullptr) table.complain("", R"(hunt: no target: write target = "etcd")");
+    if (target != nullptr) file_.hunted = {text_in(table, "target"), place_of(target->source())};
+    hunt.regressions = text_in(table, "regressions");
+    for (Item& item : texts_in(table, "workloads")) {
+      if (const std::string why = why_not_for({}, "workload", item.text); !why.empty()) problem(item.place, why);
+      hunt.workloads.push_back(std::move(item.text));
     }
-    if (!table.contains("target")) problem(place_of(table.source()), R"(hunt: no target: write target = "etcd")");
+    if (const toml::node* seed = table.find("seed")) {
+      if (seed->value_or(std::int64_t{-1}) < 0) table.complain("seed", "hunt.seed: expected a whole number from 0");
+      hunt.seed = seed->value_or(std::uint64_t{0});
+    }
   }
 
   void complete_hunt(const toml::table& file) {
@@ -235,54 +226,36 @@ class Reader {
       problem(file_.blocks.front().place, "a hunt plans its own runs: move this to another file");
   }
 
-  // nullptr: it is none.
-  Duration* limit_of(std::string_view name) {
+  void read_budget(TomlTable table) {
     Budget& budget = file_.matrix.budget;
-    if (name == "run") return &budget.run;
-    if (name == "total") return &budget.total;
-    if (name == "shrink") return &budget.shrink;
-    return name == "shrink-live" ? &budget.shrink_live : nullptr;
-  }
-
-  void read_budget(const toml::table& table) {
-    Budget& budget = file_.matrix.budget;
-    for (const auto& [key, node] : table) {
-      const std::string name(key.str());
-      const Place place = place_of(node.source());
-      if (Duration* limit = limit_of(name); limit != nullptr) {
-        const auto text = string_of(node, name);
-        if (!text) continue;
-        const auto parsed = parse_duration(*text);
-        if (!parsed || parsed.value() < Duration::zero() ||
-            (parsed.value() == Duration::zero() && name != "shrink-live")) {
-          problem(place, fmt::format(R"(budget.{} = "{}": a duration needs a unit: "30s", "5m")", name,
-                                     escape_controls(*text)));
-        } else {
-          *limit = parsed.value();
-        }
-      } else if (name == "disk") {
-        const auto text = string_of(node, name);
-        const auto parsed = text ? parse_size(*text) : std::nullopt;
-        if (parsed) budget.disk = *parsed;
-        if (text && !parsed)
-          problem(place,
-                  fmt::format(R"(budget.disk = "{}": a size needs a unit: "512MiB", "4GiB")", escape_controls(*text)));
-      } else if (std::ranges::count(keys_in("[budget]"), name) > 0) {
-        constexpr std::int64_t most = 1'000'000;
-        const auto* number = node.as_integer();
-        if (number == nullptr || **number < 0 || **number > most) {
-          problem(place, fmt::format("budget.{}: expected a whole number from 0 to {}", name, most));
-          continue;
-        }
-        const auto n = static_cast<std::size_t>(**number);
-        (name == "parallel"        ? budget.parallel
-         : name == "parallel-live" ? budget.parallel_live
-         : name == "retries"       ? budget.retries
-                                   : budget.candidates) = n;
-      } else {
-        problem(place_of(key.source()),
-                fmt::format("unknown key 'budget.{}'{}", name, near_text(name, keys_in("[budget]"))));
+    for (const auto& [key, limit] : {std::pair("run", &budget.run),
+                                     {"total", &budget.total},
+                                     {"shrink", &budget.shrink},
+                                     {"shrink-live", &budget.shrink_live}}) {
+      const std::string text = text_in(table, key);
+      const auto parsed = parse_duration(text);
+      if (parsed && (parsed.value() > Duration() || (parsed.value() == Duration() && limit == &budget.shrink_live))) {
+        *limit = parsed.value();
+      } else if (!text.empty()) {
+        table.complain(
+            key, fmt::format(R"(budget.{} = "{}": a duration needs a unit: "30s", "5m")", key, escape_controls(text)));
       }
+    }
+    const std::string disk = text_in(table, "disk");
+    budget.disk = parse_size(disk).value_or(budget.disk);
+    if (!disk.empty() && !parse_size(disk))
+      table.complain(
+          "disk", fmt::format(R"(budget.disk = "{}": a size needs a unit: "512MiB", "4GiB")", escape_controls(disk)));
+    for (const auto& [key, count] : {std::pair("parallel", &budget.parallel),
+                                     {"parallel-live", &budget.parallel_live},
+                                     {"retries", &budget.retries},
+                                     {"candidates", &budget.candidates}}) {
+      constexpr std::int64_t most = 1'000'000;
+      if (table.find(key) == nullptr) continue;
+      const std::int64_t number = table.find(key)->value_exact<std::int64_t>().value_or(-1);
+      if (number < 0 || number > most)
+        table.complain(key, fmt::format("budget.{}: expected a whole number from 0 to {}", key, most));
+      *count = static_cast<std::size_t>(std::clamp<std::int64_t>(number, 0, most));
     }
   }
 
@@ -556,55 +529,43 @@ class Reader {
     }
   }
 
-  void read_known(const toml::table& table) {
+  void read_known(const toml::table& keys) {
+    TomlTable table(&keys, problems_, "known.");
     KnownFinding known;
-    const std::map<std::string, std::string*> texts{{"target", &known.scope.target},
-                                                    {"workload", &known.scope.workload},
-                                                    {"nemesis", &known.scope.nemesis},
-                                                    {"signature", &known.signature},
-                                                    {"says", &known.says},
-                                                    {"why", &known.why}};
-    for (const auto& [key, node] : table) {
-      const std::string name(key.str());
-      if (name == "until") {
-        const auto* date = node.as_date();
-        if (date == nullptr) {
-          problem(place_of(node.source()), "until: expected a date without quotes, e.g. until = 2027-03-01");
-        } else {
-          known.until = fmt::format("{:04}-{:02}-{:02}", (**date).year, (**date).month, (**date).day);
-        }
-      } else if (name == "class") {
-        for (Item& item : texts_of(node, name)) known.classes.push_back(std::move(item.text));
-      } else if (name == "cause") {
-        for (Item& item : texts_of(node, name)) known.causes.push_back(std::move(item.text));
-      } else if (name == "tests") {
-        for (Item& item : texts_of(node, name)) {
-          if (const auto test = suite::find_test(item.text); !test)
-            problem(item.place,
-                    "tests: " + test.error().message + "; name whole tests, as `faultline suite --list` does");
-          known.tests.push_back(std::move(item.text));
-        }
-      } else if (texts.contains(name)) {
-        const auto text = string_of(node, name);
-        if (text) *texts.at(name) = *text;
-        if (name == "target") known_targets_.push_back({text.value_or(""), place_of(node.source())});
-      } else {
-        problem(place_of(key.source()),
-                fmt::format("unknown key 'known.{}'{}", name, near_text(name, keys_in("[[known]]"))));
-      }
+    for (const auto& [key, text] : {std::pair("target", &known.scope.target),
+                                    {"workload", &known.scope.workload},
+                                    {"nemesis", &known.scope.nemesis},
+                                    {"signature", &known.signature},
+                                    {"says", &known.says},
+                                    {"why", &known.why}})
+      *text = text_in(table, key);
+    if (const toml::node* target = table.find("target"))
+      known_targets_.push_back({known.scope.target, place_of(target->source())});
+    if (const toml::node* until = table.find("until")) {
+      const toml::date date = until->value_or(toml::date());
+      if (!until->is_date()) table.complain("until", "until: expected a date without quotes, e.g. until = 2027-03-01");
+      known.until = fmt::format("{:04}-{:02}-{:02}", date.year, date.month, date.day);
+    }
+    for (Item& item : texts_in(table, "class")) known.classes.push_back(std::move(item.text));
+    for (Item& item : texts_in(table, "cause")) known.causes.push_back(std::move(item.text));
+    for (Item& item : texts_in(table, "tests")) {
+      if (const auto test = suite::find_test(item.text); !test)
+        problem(item.place, "tests: " + test.error().message + "; name whole tests, as `faultline suite --list` does");
+      known.tests.push_back(std::move(item.text));
     }
     const bool names_a_finding = !known.causes.empty() || !known.classes.empty();
     for (const std::string_view needed : {"target", "cause", "until", "why"}) {
-      const bool is_given = needed == "cause" ? names_a_finding : table.contains(needed);
+      const bool is_given = needed == "cause" ? names_a_finding : keys.contains(needed);
       if (!is_given)
-        problem(
-            place_of(table.source()),
+        table.complain(
+            "",
             fmt::format("known: {} is missing: a known failure needs target, cause or class, why and until", needed));
     }
     file_.matrix.known.push_back(std::move(known));
   }
 
   MatrixFile& file_;
+  TomlProblems& problems_;
   std::vector<Item> known_targets_;
   std::optional<Place> etcd_list_;
 };
@@ -618,7 +579,8 @@ MatrixFile read_into(MatrixFile file, std::string_view path, std::string_view by
     file.problems.push_back({place_of(error.source()), without_escapes(error.description())});
     return file;
   }
-  Reader reader(file);
+  TomlProblems problems;
+  Reader reader(file, problems);
   (reader.*read)(table);
   const auto offer = [&targets = file.matrix.targets](std::string_view name, std::string_view system, bool simulated) {
     if (std::any_of(targets.begin(), targets.end(), [&](const Subject& own) { return own.name == name; })) return;
@@ -629,6 +591,7 @@ MatrixFile read_into(MatrixFile file, std::string_view path, std::string_view by
   for (const std::string& name : split(catalogue_names(), '|')) offer(name, name, false);
   offer("sim", target_facts.front().name, true);
   reader.add_known_bugs_of_etcd();
+  for (const auto& [place, text] : problems.problems) file.problems.push_back({{place.first, place.second}, text});
   std::vector<std::string_view> names;
   for (const Subject& target : file.matrix.targets) names.push_back(target.name);
   for (const Item& item : reader.known_targets()) {

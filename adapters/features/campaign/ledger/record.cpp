@@ -8,12 +8,48 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <faultline/formats.hpp>
 
 #include "goal_json.hpp"
 #include "history/raft/raft_rules.hpp"
+#include "history/stored_fields.hpp"
+#include "reports/stored/verdict.hpp"
 #include "run_options.hpp"
 
 namespace faultline::campaign {
+
+using namespace stored_fields;
+
+void list_fields(auto& io, Measured& measured) {
+  io("seconds", measured.seconds);
+  io("seconds_check", measured.seconds_check);
+  io("attempts", measured.attempts);
+  io("peak_rss_bytes", measured.peak_rss_bytes);
+  io("began_ms", measured.began_ms);
+  io("ended_ms", measured.ended_ms);
+  io.if_set("cpu_seconds", measured.cpu_seconds);
+  io.if_set("directory", measured.directory);
+  io.if_set("system", measured.system);
+  io.if_set("earlier", measured.earlier);
+}
+
+void list_fields(auto& io, Planned& planned) {
+  io("seed", planned.seed);
+  io("stage", planned.stage);
+  io("options", planned.options);
+  io.if_set("sampled", planned.sampled);
+}
+
+void list_fields(auto& io, Regression& regression) {
+  io("test", regression.test);
+  io("findings", regression.findings);
+}
+
+void list_fields(auto& io, FaultSeen& fault) {
+  io("kind", fault.kind);
+  io("count", fault.count);
+  io("bit", fault.bit);
+}
 
 namespace {
 
@@ -21,87 +57,14 @@ using Json = nlohmann::ordered_json;
 
 constexpr std::size_t longest_sentence = 1000, longest_story = 4000, longest_shape = 400, longest_program = 200;
 
-std::string text_in(const Json& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();
-}
-
-std::uint64_t number_in(const Json& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && found->is_number_unsigned() ? found->get<std::uint64_t>() : 0;
-}
-
-double real_in(const Json& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && found->is_number() ? found->get<double>() : 0;
-}
-
-bool flag_in(const Json& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && found->is_boolean() && found->get<bool>();
-}
-
-const Json& object_in(const Json& object, const char* name) {
-  static const Json nothing = Json::object();
-  const auto found = object.find(name);
-  return found != object.end() && found->is_object() ? *found : nothing;
-}
-
-const Json& list_in(const Json& object, const char* name) {
-  static const Json nothing = Json::array();
-  const auto found = object.find(name);
-  return found != object.end() && found->is_array() ? *found : nothing;
+// Null for anything but an object.
+Value object_in(std::string_view json) {
+  const auto parsed = parse_json(json);
+  return parsed && parsed.value().is_map() ? parsed.value() : Value();
 }
 
 // Wall-clock times have more digits than they mean.
 double rounded(double value) { return static_cast<double>(static_cast<std::uint64_t>(value * 1e6 + 0.5)) / 1e6; }
-
-Json measured_json(const Measured& m) {
-  Json object{{"seconds", rounded(m.seconds)}, {"seconds_check", rounded(m.seconds_check)}, {"attempts", m.attempts}};
-  object["peak_rss_bytes"] = m.peak_rss_bytes;
-  object["began_ms"] = m.began_ms;
-  object["ended_ms"] = m.ended_ms;
-  if (m.cpu_seconds > 0) object["cpu_seconds"] = rounded(m.cpu_seconds);
-  if (!m.directory.empty()) object["directory"] = m.directory;
-  if (!m.system.empty()) object["system"] = m.system;
-  if (!m.earlier.empty()) object["earlier"] = m.earlier;
-  return object;
-}
-
-Measured measured_from(const Json& object) {
-  return {.seconds = real_in(object, "seconds"),
-          .seconds_check = real_in(object, "seconds_check"),
-          .attempts = number_in(object, "attempts"),
-          .peak_rss_bytes = number_in(object, "peak_rss_bytes"),
-          .directory = text_in(object, "directory"),
-          .earlier = text_in(object, "earlier"),
-          .began_ms = number_in(object, "began_ms"),
-          .ended_ms = number_in(object, "ended_ms"),
-          .cpu_seconds = real_in(object, "cpu_seconds"),
-          .system = text_in(object, "system")};
-}
-
-std::vector<std::string> texts_in(const Json& object, const char* name) {
-  std::vector<std::string> texts;
-  for (const Json& item : list_in(object, name)) {
-    if (item.is_string()) texts.push_back(item.get<std::string>());
-  }
-  return texts;
-}
-
-Options options_in(const Json& object, const char* name) {
-  const Json& stored = object_in(object, name);
-  Options options;
-  for (const auto& option : stored.items()) options[option.key()] = text_in(stored, option.key().c_str());
-  return options;
-}
-
-std::map<std::string, std::uint64_t> raft_situations_in(const Json& object) {
-  const Json& stored = object_in(object, "raft_situations");
-  std::map<std::string, std::uint64_t> counts;
-  for (const auto& situation : stored.items()) counts[situation.key()] = number_in(stored, situation.key().c_str());
-  return counts;
-}
 
 // A symptom becomes a further class of the cause under which it is filed.
 void file_symptoms(std::vector<Finding>& findings) {
@@ -126,40 +89,65 @@ std::vector<Finding> simulated_findings(const std::vector<std::string>& detector
   return findings;
 }
 
-Json finding_json(const Finding& finding) {
-  Json object{{"class", finding.detector}};
-  if (!finding.cause.empty()) object["cause"] = finding.cause;
-  if (!finding.own_cause.empty()) object["own_cause"] = finding.own_cause;
-  if (finding.is_of_nodes()) object["signature"] = finding.signature;
-  if (finding.follows_skew) object["follows_skew"] = true;
-  if (!finding.key_line.empty()) object["log_line"] = finding.key_line;
-  object["sentence"] = finding.sentence;
-  return object;
+void list_finding(auto& io, Finding& finding) {
+  io("class", finding.detector);
+  io.if_set("cause", finding.cause);
+  io.if_set("own_cause", finding.own_cause);
+  io.if_set("signature", finding.signature);
+  io.if_set("follows_skew", finding.follows_skew);
+  io.if_set("log_line", finding.key_line);
+  io("sentence", finding.sentence);
 }
 
-Finding finding_from(const Json& object) {
-  const std::string signature = text_in(object, "signature");
-  return {.detector = text_in(object, "class"),
-          .sentence = text_in(object, "sentence"),
-          .signature = signature,
-          .key_line = text_in(object, "log_line"),
-          .origin = signature.empty() ? Origin::history : Origin::nodes,
-          .cause = text_in(object, "cause"),
-          .own_cause = text_in(object, "own_cause"),
-          .follows_skew = flag_in(object, "follows_skew")};
+Json finding_json(Finding finding) {
+  if (!finding.is_of_nodes()) finding.signature.clear();
+  FieldWriter<Json> io;
+  list_finding(io, finding);
+  return io.object();
 }
 
-std::vector<Finding> findings_in_line(const Json& line) {
-  const std::vector<std::string> classes = texts_in(line, "classes");
-  if (line.contains("hash")) return simulated_findings(classes, text_in(line, "sentence"));
+Finding finding_from(const Value& object) {
+  Finding finding;
+  const FieldReader io{object};
+  list_finding(io, finding);
+  finding.origin = finding.signature.empty() ? Origin::history : Origin::nodes;
+  return finding;
+}
+
+// The goals and properties of a record stand between these two lists.
+void list_counts(auto& io, Record& record) {
+  io.if_set("vacuous", record.vacuous);
+  io("operations", record.operations);
+  io("ok", record.ok);
+  io("info", record.info);
+  io("under_fault", record.under_fault);
+  io("leader_changes", record.leader_changes);
+  io("faults", record.faults);
+}
+
+void list_details(auto& io, Record& record) {
+  io.if_set("excused_causes", record.excused_causes);
+  io.if_set("raft_situations", record.raft_situations);
+  io.if_set("probes", record.probes);
+  io.if_set("hash", record.hash);
+  io.if_set("shape", record.shape);
+  io.if_set("shrunk", record.shrunk);
+  io.if_set("story", record.story);
+  io.if_set("first_failing", record.first_failing);
+  io.if_set("version", record.version);
+}
+
+std::vector<Finding> findings_in_line(const Value& line) {
+  const std::vector<std::string> classes = strings_in<std::vector<std::string>>(line.get("classes"));
+  if (!line.get("hash").is_null()) return simulated_findings(classes, as_string(line.get("sentence")));
   std::vector<Finding> listed;
   for (const char* list : {"of_history", "of_nodes"})
-    std::ranges::transform(list_in(line, list), std::back_inserter(listed), finding_from);
+    std::ranges::transform(items_in(line.get(list)), std::back_inserter(listed), finding_from);
   // Campaigns of version 0.1 stored only the classes of anomalies.
   std::vector<Finding> findings;
   for (const std::string& name : classes) {
     if (std::ranges::count(listed, name, &Finding::detector) == 0)
-      findings.push_back({.detector = name, .sentence = text_in(line, "sentence")});
+      findings.push_back({.detector = name, .sentence = as_string(line.get("sentence"))});
   }
   std::ranges::move(listed, std::back_inserter(findings));
   return findings;
@@ -176,77 +164,79 @@ void add_seen(Record& record, FaultSeen seen) {
   record.faults.push_back(std::move(seen));
 }
 
-void read_simulated(Record& record, const Json& object) {
-  record.operations = number_in(object, "operations");
-  record.ok = number_in(object, "operations_ok");
-  record.hash = text_in(object, "hash");
-  record.vacuous = number_in(object, "vacuous") > 0 && number_in(object, "undecided") == 0;
-  const Json& probes = object_in(object, "probes");
-  for (const auto& [name, hits] : probes.items()) {
-    if (hits.is_number_unsigned() && hits.get<std::uint64_t>() > 0) record.probes[name] = hits.get<std::uint64_t>();
-  }
-  for (const Json& fault : list_in(object, "faults"))
-    add_seen(record, {text_in(fault, "kind"), number_in(fault, "count"), number_in(fault, "bit") > 0});
-  record.leader_changes = number_in(object, "leader_changes");
+void read_simulated(Record& record, const Value& object) {
+  record.operations = as_count(object.get("operations"));
+  record.ok = as_count(object.get("operations_ok"));
+  record.hash = as_string(object.get("hash"));
+  record.vacuous = as_count(object.get("vacuous")) > 0 && as_count(object.get("undecided")) == 0;
+  read_field(record.probes, object.get("probes"));
+  std::erase_if(record.probes, [](const auto& probe) { return probe.second == 0; });
+  for (const Value& fault : items_in(object.get("faults")))
+    add_seen(record, {as_string(fault.get("kind")), as_count(fault.get("count")), as_count(fault.get("bit")) > 0});
+  record.leader_changes = as_count(object.get("leader_changes"));
   if (record.outcome == Outcome::unknown)
     record.sentence = record.vacuous ? "no fault had an effect" : "the check was not finished within its limits";
-  if (record.outcome == Outcome::unknown && number_in(object, "untested") > 0) {
+  if (record.outcome == Outcome::unknown && as_count(object.get("untested")) > 0) {
     record.vacuous = false;
-    record.sentence = clip(text_in(object, "why_untested"), longest_sentence);
+    record.sentence = clip(as_string(object.get("why_untested")), longest_sentence);
   }
-  for (const Json& failure : list_in(object, "failures")) {
-    record.sentence = clip(text_in(failure, failure.contains("sentence") ? "sentence" : "reason"), longest_sentence);
-    record.findings = simulated_findings(texts_in(failure, "detectors"), record.sentence);
+  for (const Value& failure : items_in(object.get("failures"))) {
+    record.sentence =
+        clip(as_string(failure.get(failure.get("sentence").is_null() ? "reason" : "sentence")), longest_sentence);
+    record.findings =
+        simulated_findings(strings_in<std::vector<std::string>>(failure.get("detectors")), record.sentence);
   }
 }
 
-void read_live(Record& record, const Json& object, std::string_view printed, bool is_of_hunt) {
-  const Json& coverage = object_in(object, "coverage");
-  record.operations = number_in(coverage, "operations");
-  record.ok = number_in(coverage, "ok");
-  record.info = number_in(coverage, "info");
-  for (const auto& [name, version] : object_in(object, "versions").items()) {
-    const auto is_named = [&name = name](const live::TargetFacts& facts) {
+void read_live(Record& record, const Value& object, bool is_of_hunt) {
+  const Value& coverage = object.get("coverage");
+  record.operations = as_count(coverage.get("operations"));
+  record.ok = as_count(coverage.get("ok"));
+  record.info = as_count(coverage.get("info"));
+  for (const auto& [key, version] : entries_in(object.get("versions"))) {
+    const std::string name = as_string(key);
+    const auto is_named = [&name](const live::TargetFacts& facts) {
       return name == facts.name || name == facts.program;
     };
-    const bool is_of_target = name == text_in(object, "target") || std::ranges::any_of(target_facts, is_named);
-    if (version.is_string() && is_of_target) record.version = name + " " + clip(version.get<std::string>(), 80);
+    const bool is_of_target = name == as_string(object.get("target")) || std::ranges::any_of(target_facts, is_named);
+    if (version.is_string() && is_of_target) record.version = name + " " + clip(as_string(version), 80);
   }
-  if (const std::string program = text_in(object_in(object, "versions"), "program"); !program.empty())
+  if (const std::string program = as_string(object.get("versions").get("program")); !program.empty())
     record.version = clip(program, longest_program);
-  record.under_fault = number_in(coverage, "under_fault");
-  record.leader_changes = number_in(object, "leader_changes");
-  record.goals = read_goals(printed);
-  record.properties = read_properties(printed);
-  record.excused_causes = texts_in(object, "excused_causes");
-  record.raft_situations = raft_situations_in(object);
+  record.under_fault = as_count(coverage.get("under_fault"));
+  record.leader_changes = as_count(object.get("leader_changes"));
+  record.goals = stored::goals_in(object);
+  record.properties = stored::properties_in(object);
+  record.excused_causes = strings_in<std::vector<std::string>>(object.get("excused_causes"));
+  read_field(record.raft_situations, object.get("raft_situations"));
   const auto lacks_more_than_faults = [](const TestGoal& goal) {
     return goal.makes_unknown() && goal.area != TestGoal::Area::fault;
   };
-  const bool lacks_a_fault = flag_in(object, "vacuous") || std::ranges::any_of(record.goals, &TestGoal::makes_unknown);
+  const bool lacks_a_fault =
+      is_true(object.get("vacuous")) || std::ranges::any_of(record.goals, &TestGoal::makes_unknown);
   const auto is_in_doubt = [](const Property& property) { return !property.doubt.empty(); };
   record.vacuous = lacks_a_fault && std::ranges::none_of(record.goals, lacks_more_than_faults) &&
-                   std::ranges::none_of(record.properties, is_in_doubt) && !flag_in(object, "untested") &&
-                   number_in(object, "keys_unknown") == 0;
-  record.measured.seconds_check = real_in(object, "seconds_check");
-  record.measured.peak_rss_bytes = number_in(object, "peak_rss_bytes");
-  for (const Json& fault : list_in(object, "faults"))
-    add_seen(record, {text_in(fault, "kind"), number_in(fault, "count"), flag_in(fault, "bit")});
+                   std::ranges::none_of(record.properties, is_in_doubt) && !is_true(object.get("untested")) &&
+                   as_count(object.get("keys_unknown")) == 0;
+  record.measured.seconds_check = as_seconds(object.get("seconds_check"));
+  record.measured.peak_rss_bytes = as_count(object.get("peak_rss_bytes"));
+  for (const Value& fault : items_in(object.get("faults")))
+    add_seen(record, {as_string(fault.get("kind")), as_count(fault.get("count")), is_true(fault.get("bit"))});
   // A group, such as `compact`, is listed only by a run that ended before it; other runs count it under its kind, so it
   // would seem never to take effect. A hunt has its own list of the groups that it never injected.
   if (is_of_hunt) std::erase_if(record.faults, [](const FaultSeen& fault) { return find_kind(fault.kind) == nullptr; });
-  for (const Json& assertion : list_in(object, "assertions"))
-    record.probes["assertion: " + text_in(assertion, "name")] = flag_in(assertion, "reached") ? 1 : 0;
-  if (record.outcome != Outcome::valid) record.sentence = clip(text_in(object, "reason"), longest_sentence);
-  for (Finding& finding : faultline::read_outcome(printed).findings) {
+  for (const Value& assertion : items_in(object.get("assertions")))
+    record.probes["assertion: " + as_string(assertion.get("name"))] = is_true(assertion.get("reached")) ? 1 : 0;
+  if (record.outcome != Outcome::valid) record.sentence = clip(as_string(object.get("reason")), longest_sentence);
+  for (Finding& finding : stored::outcome_in(object).findings) {
     // The class of a violation that could not be explained, as stored signatures have it.
-    if (finding.detector == "no-legal-order" && list_in(object, "anomalies").empty())
+    if (finding.detector == "no-legal-order" && items_in(object.get("anomalies")).empty())
       finding.detector = "not-linearizable";
     finding.sentence = clip(finding.sentence, longest_sentence);
     record.findings.push_back(std::move(finding));
   }
   // One cause may show as several classes, and a canary may expect any of them.
-  for (const Json& anomaly : list_in(object, "anomalies")) {
+  for (const Value& anomaly : items_in(object.get("anomalies"))) {
     Finding symptom = finding_from(anomaly);
     symptom.sentence = clip(symptom.sentence, longest_sentence);
     if (std::ranges::count(record.findings, symptom.detector, &Finding::detector) == 0)
@@ -298,98 +288,67 @@ bool add_excused_causes(std::set<std::string>& seen, const Record& record) {
   return seen.size() > before;
 }
 
-std::string to_line(const Record& record, bool with_measured) {
-  Json object{{"index", record.index}, {"run", record.run}, {"outcome", to_string(record.outcome)}};
-  if (!record.findings.empty()) object["classes"] = record.classes();
-  if (!record.sentence.empty()) object["sentence"] = record.sentence;
+std::string to_line(Record record, bool with_measured) {
+  FieldWriter<Json> io;
+  io("index", record.index);
+  io("run", record.run);
+  io("outcome", std::string(to_string(record.outcome)));
+  io.if_set("classes", record.classes());
+  io.if_set("sentence", record.sentence);
+  Json object = io.object();
   for (const Finding& finding : record.findings) {
     if (finding.origin != Origin::simulator)
       object[finding.is_of_nodes() ? "of_nodes" : "of_history"].push_back(finding_json(finding));
   }
-  if (const auto& planned = record.planned) {
-    object["planned"] = {{"seed", planned->seed}, {"stage", planned->stage}, {"options", planned->options}};
-    if (!planned->sampled.empty()) object["planned"]["sampled"] = planned->sampled;
-  }
-  if (const Regression& regression = record.regression; !regression.findings.empty())
-    object["regression"] = {{"test", regression.test}, {"findings", regression.findings}};
-  if (record.vacuous) object["vacuous"] = true;
-  object["operations"] = record.operations;
-  object["ok"] = record.ok;
-  object["info"] = record.info;
-  object["under_fault"] = record.under_fault;
-  object["leader_changes"] = record.leader_changes;
-  object["faults"] = Json::array();
-  for (const FaultSeen& fault : record.faults)
-    object["faults"].push_back({{"kind", fault.kind}, {"count", fault.count}, {"bit", fault.bit}});
-  for (const TestGoal& goal : record.goals) object["tested"].push_back(goal_json(goal));
-  if (!record.properties.empty()) object["properties"] = evidence_json(record.properties);
-  if (!record.excused_causes.empty()) object["excused_causes"] = record.excused_causes;
-  if (!record.raft_situations.empty()) object["raft_situations"] = record.raft_situations;
-  if (!record.probes.empty()) object["probes"] = record.probes;
-  if (!record.hash.empty()) object["hash"] = record.hash;
-  if (!record.shape.empty()) object["shape"] = record.shape;
-  if (!record.shrunk.empty()) object["shrunk"] = record.shrunk;
-  if (!record.story.empty()) object["story"] = record.story;
-  if (!record.first_failing.empty()) object["first_failing"] = record.first_failing;
-  if (!record.version.empty()) object["version"] = record.version;
-  if (with_measured) object["measured"] = measured_json(record.measured);
+  FieldWriter<Json> rest;
+  if (record.planned) rest("planned", record.planned);
+  if (!record.regression.findings.empty()) rest("regression", record.regression);
+  list_counts(rest, record);
+  std::vector<Json> goals;
+  std::ranges::transform(record.goals, std::back_inserter(goals), goal_json);
+  rest.if_set("tested", goals);
+  if (!record.properties.empty()) rest("properties", evidence_json(record.properties));
+  list_details(rest, record);
+  for (double* seconds : {&record.measured.seconds, &record.measured.seconds_check, &record.measured.cpu_seconds})
+    *seconds = rounded(*seconds);
+  if (with_measured) rest("measured", record.measured);
+  object.update(rest.object());
   return object.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
 Result<Record> record_from(std::string_view line) {
-  const Json object = Json::parse(line, nullptr, false);
-  if (!object.is_object() || text_in(object, "run").empty() || !object.contains("index"))
+  const Value object = object_in(line);
+  const FieldReader io{object};
+  Record record{.index = as_count(object.get("index")), .run = as_string(object.get("run"))};
+  if (record.run.empty() || object.get("index").is_null())
     return Error::environment("this is not a line of a campaign's results");
-  Record record;
-  record.index = number_in(object, "index");
-  record.run = text_in(object, "run");
-  const std::string outcome = text_in(object, "outcome");
   for (const Outcome o : {Outcome::valid, Outcome::invalid, Outcome::unknown}) {
-    if (outcome == to_string(o)) record.outcome = o;
+    if (as_string(object.get("outcome")) == to_string(o)) record.outcome = o;
   }
+  io("sentence", record.sentence);
   record.findings = findings_in_line(object);
-  record.sentence = text_in(object, "sentence");
-  if (const Json& planned = object_in(object, "planned"); !planned.empty())
-    record.planned = {number_in(planned, "seed"), text_in(planned, "stage"), options_in(planned, "options"),
-                      options_in(planned, "sampled")};
-  const Json& regression = object_in(object, "regression");
-  record.regression = {text_in(regression, "test"), texts_in(regression, "findings")};
-  record.vacuous = flag_in(object, "vacuous");
-  if (object.contains("tested")) record.goals = read_goals(line);
-  if (object.contains("properties")) record.properties = read_properties(line);
-  record.excused_causes = texts_in(object, "excused_causes");
-  record.operations = number_in(object, "operations");
-  record.ok = number_in(object, "ok");
-  record.info = number_in(object, "info");
-  record.under_fault = number_in(object, "under_fault");
-  record.leader_changes = number_in(object, "leader_changes");
-  for (const Json& fault : list_in(object, "faults"))
-    record.faults.push_back({text_in(fault, "kind"), number_in(fault, "count"), flag_in(fault, "bit")});
-  for (const auto& [name, hits] : object_in(object, "probes").items()) {
-    if (hits.is_number_unsigned()) record.probes[name] = hits.get<std::uint64_t>();
-  }
-  record.raft_situations = raft_situations_in(object);
-  record.hash = text_in(object, "hash");
-  record.version = text_in(object, "version");
-  record.shape = text_in(object, "shape");
-  record.shrunk = text_in(object, "shrunk");
-  record.story = text_in(object, "story");
-  record.first_failing = text_in(object, "first_failing");
-  record.measured = measured_from(object_in(object, "measured"));
+  io("planned", record.planned);
+  io("regression", record.regression);
+  list_counts(io, record);
+  record.goals = stored::goals_in(object);
+  record.properties = stored::properties_in(object);
+  list_details(io, record);
+  io("measured", record.measured);
   return record;
 }
 
 Record read_outcome(const Matrix& matrix, const RunSpec& run, int exit_code, std::string_view printed) {
   Record record{.index = run.index, .run = run.id, .faults = asked_faults(run)};
-  const Json object = Json::parse(printed, nullptr, false);
-  if (!object.is_object()) {
+  const Value object = object_in(printed);
+  if (!object.is_map()) {
     record.sentence = fmt::format("it exited with {} and printed no result", exit_code);
     record.printed_nothing = true;
     return record;
   }
-  const auto printed_code = object.find("exit_code");
-  const bool agrees =
-      printed_code != object.end() && printed_code->is_number_integer() && printed_code->get<int>() == exit_code;
+  const std::span<const Value> failures = items_in(object.get("failures"));
+  if (!matrix.simulated(run)) record.printed_directory = as_string(object.get("run"));
+  if (matrix.simulated(run) && !failures.empty()) record.printed_directory = as_string(failures.front().get("run"));
+  const bool agrees = object.get("exit_code") == Value(exit_code);
   switch (exit_code) {
     case 0: record.outcome = Outcome::valid; break;
     case 1: record.outcome = Outcome::invalid; break;
@@ -398,26 +357,18 @@ Record read_outcome(const Matrix& matrix, const RunSpec& run, int exit_code, std
   }
   if (!agrees) record.outcome = Outcome::broken;
   if (record.outcome == Outcome::broken) {
-    record.sentence = clip(text_in(object, "error"), longest_sentence);
-    if (record.sentence.empty()) record.sentence = clip(text_in(object, "reason"), longest_sentence);
-    for (const Json& failure : list_in(object, "failures"))
-      record.sentence = clip(text_in(failure, "reason"), longest_sentence);
+    record.sentence = clip(as_string(object.get("error")), longest_sentence);
+    if (record.sentence.empty()) record.sentence = clip(as_string(object.get("reason")), longest_sentence);
+    for (const Value& failure : items_in(object.get("failures")))
+      record.sentence = clip(as_string(failure.get("reason")), longest_sentence);
     if (record.sentence.empty()) record.sentence = fmt::format("it exited with {}", exit_code);
     return record;
   }
-  matrix.simulated(run) ? read_simulated(record, object) : read_live(record, object, printed, matrix.hunt.has_value());
+  matrix.simulated(run) ? read_simulated(record, object) : read_live(record, object, matrix.hunt.has_value());
   if (record.outcome == Outcome::invalid && record.findings.empty())
     record.findings.push_back({.detector = "not-linearizable", .sentence = record.sentence});
   if (record.outcome != Outcome::invalid) record.findings.clear();
   return record;
-}
-
-std::string directory_in(const Matrix& matrix, const RunSpec& run, std::string_view printed) {
-  const Json object = Json::parse(printed, nullptr, false);
-  if (!object.is_object()) return {};
-  if (!matrix.simulated(run)) return text_in(object, "run");
-  for (const Json& failure : list_in(object, "failures")) return text_in(failure, "run");
-  return {};
 }
 
 void add_planned_run(Matrix& matrix, Record& record) {
@@ -437,24 +388,24 @@ void add_planned_run(Matrix& matrix, Record& record) {
 }
 
 void add_scenario(Record& record, std::string_view printed, std::string_view scenario) {
-  const Json object = Json::parse(printed, nullptr, false);
-  const Json written = Json::parse(scenario, nullptr, false);
-  if (!object.is_object() || !written.is_object()) return;
+  const Value object = object_in(printed);
+  const Value written = object_in(scenario);
+  if (!object.is_map() || !written.is_map()) return;
   std::vector<std::string> kinds;
-  const Json& schedule = object_in(object_in(written, "run"), "schedule");
-  for (const Json& decision : list_in(schedule, "decisions"))
-    kinds.push_back(text_in(object_in(decision, "fault"), "kind"));
+  const Value& schedule = written.get("run").get("schedule");
+  for (const Value& decision : items_in(schedule.get("decisions")))
+    kinds.push_back(as_string(decision.get("fault").get("kind")));
   std::sort(kinds.begin(), kinds.end());
   std::vector<std::string> distinct = kinds;
   distinct.erase(std::unique(distinct.begin(), distinct.end()), distinct.end());
   record.shape = clip(distinct.empty() ? "no fault" : join(distinct, "+"), longest_shape);
   record.shrunk = fmt::format("{} fault{}, {} nodes, {} client{}{}", kinds.size(), kinds.size() == 1 ? "" : "s",
-                              number_in(object, "nodes"), number_in(object, "concurrency"),
-                              number_in(object, "concurrency") == 1 ? "" : "s",
-                              flag_in(object, "one_minimal") ? "; no smaller run fails" : "");
+                              as_count(object.get("nodes")), as_count(object.get("concurrency")),
+                              as_count(object.get("concurrency")) == 1 ? "" : "s",
+                              is_true(object.get("one_minimal")) ? "; no smaller run fails" : "");
   std::string story;
-  for (const Json& sentence : list_in(object, "story")) {
-    if (sentence.is_string()) story += sentence.get<std::string>() + "\n";
+  for (const Value& sentence : items_in(object.get("story"))) {
+    if (sentence.is_string()) story += as_string(sentence) + "\n";
   }
   record.story = clip(story, longest_story);
 }
@@ -464,11 +415,11 @@ void add_minimal(Record& record, std::string_view history) {
   std::size_t lines = 0;
   while (!history.empty()) {
     const std::size_t end = std::min(history.find('\n'), history.size());
-    const Json event = Json::parse(history.substr(0, end), nullptr, false);
+    const Value event = object_in(history.substr(0, end));
     history.remove_prefix(std::min(end + 1, history.size()));
-    if (!event.is_object()) continue;
+    if (!event.is_map()) continue;
     ++lines;
-    if (text_in(event, "type") == "invoke") operations.push_back(text_in(event, "f"));
+    if (as_string(event.get("type")) == "invoke") operations.push_back(as_string(event.get("f")));
   }
   if (lines == 0) return;
   record.shrunk = fmt::format("{} operation{}", operations.size(), operations.size() == 1 ? "" : "s");
@@ -478,28 +429,30 @@ void add_minimal(Record& record, std::string_view history) {
 }
 
 void add_faults(Record& record, std::string_view printed) {
-  const Json object = Json::parse(printed, nullptr, false);
-  if (!object.is_object()) return;
-  for (const Json& other : list_in(object, "other_findings")) {
+  const Value object = object_in(printed);
+  if (!object.is_map()) return;
+  for (const Value& other : items_in(object.get("other_findings"))) {
     Finding& finding = record.findings.emplace_back(finding_from(other));
     finding.sentence = fmt::format("{} It appeared with fewer faults, in {}.", clip(finding.sentence, longest_sentence),
-                                   text_in(other, "run"));
+                                   as_string(other.get("run")));
   }
-  if (number_in(object, "measured") == 0) return;
+  if (as_count(object.get("measured")) == 0) return;
   std::string text = record.shrunk.empty() ? "" : record.shrunk + "; ";
-  const std::uint64_t left = number_in(object, "decisions"), removed = number_in(object, "removed");
-  if (number_in(object, "exit_code") == 1) {
-    const std::vector<std::string> kinds = texts_in(object, "kinds");
-    text += fmt::format("{} of {} {}{} {} ({})", left, left + removed,
-                        text_in(object, "unit") == "episode" ? "episode" : "fault", left + removed == 1 ? "" : "s",
-                        object.value("one_minimal", Json()) == false ? "left when the time ran out" : "needed",
-                        kinds.empty() ? "none" : join(kinds, ", "));
-    const std::string repro = text_in(object, "repro");
+  const std::uint64_t left = as_count(object.get("decisions")), removed = as_count(object.get("removed"));
+  if (as_count(object.get("exit_code")) == 1) {
+    const std::vector<std::string> kinds = strings_in<std::vector<std::string>>(object.get("kinds"));
+    text +=
+        fmt::format("{} of {} {}{} {} ({})", left, left + removed,
+                    as_string(object.get("unit")) == "episode" ? "episode" : "fault", left + removed == 1 ? "" : "s",
+                    object.get("one_minimal") == Value(false) ? "left when the time ran out" : "needed",
+                    kinds.empty() ? "none" : join(kinds, ", "));
+    const std::string repro = as_string(object.get("repro"));
     if (!repro.empty()) record.story = clip("With the fewest faults: " + repro + "\n", longest_story);
-    text += fmt::format("; fails in {} of {} runs", number_in(object, "failed"), number_in(object, "measured"));
-    if (const auto needed = texts_in(object, "parameters"); !needed.empty()) text += "; needs " + join(needed, ", ");
+    text += fmt::format("; fails in {} of {} runs", as_count(object.get("failed")), as_count(object.get("measured")));
+    if (const auto needed = strings_in<std::vector<std::string>>(object.get("parameters")); !needed.empty())
+      text += "; needs " + join(needed, ", ");
   } else {
-    const std::uint64_t runs = number_in(object, "measured");
+    const std::uint64_t runs = as_count(object.get("measured"));
     text += fmt::format("its faults are not shrunk: it did not recur in {} run{}", runs, runs == 1 ? "" : "s");
   }
   record.shrunk = text;

@@ -78,6 +78,7 @@ struct Record {
   std::string version;                  // of a live system, as it says itself
   std::optional<Planned> planned = {};  // of a hunt
   bool printed_nothing = false;         // of a broken run; not stored
+  std::string printed_directory = {};   // of the run, as it has printed it; not stored
   std::vector<TestGoal> goals = {};     // of a live run
   std::vector<Property> properties = {};
   std::vector<std::string> excused_causes = {};  // of failures of nodes that are no findings
@@ -95,14 +96,12 @@ bool shows(const Record& record, const Canary& canary);
 bool add_excused_causes(std::set<std::string>& seen, const Record& record);
 
 // One line, with its end. Without `measured` the line of a simulated run is reproducible.
-std::string to_line(const Record& record, bool with_measured);
+std::string to_line(Record record, bool with_measured);
 Result<Record> record_from(std::string_view line);
 
 // What a run printed (one JSON object) and its exit code, as a record without shape. A broken run says so: exit codes 3, 64 and any that
 // does not belong to what was printed, and output that cannot be read.
 Record read_outcome(const Matrix& matrix, const RunSpec& run, int exit_code, std::string_view printed);
-// The run directory that the output names; empty: none.
-std::string directory_in(const Matrix& matrix, const RunSpec& run, std::string_view printed);
 
 // Adds the run of a hunt's record to the matrix, and gives the record its index. REQUIRES: it has `planned`.
 void add_planned_run(Matrix& matrix, Record& record);

@@ -3,8 +3,8 @@
 #include <faultline/effects.hpp>
 
 #include "history/base/glob.hpp"
+#include "history/stored_fields.hpp"
 #include "nemesis/episode_records.hpp"
-#include "nemesis/fields.hpp"
 #include "nemesis/suite/walks/vocabulary.hpp"
 
 namespace faultline::triage {

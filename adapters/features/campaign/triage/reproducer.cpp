@@ -16,7 +16,7 @@
 #include "call_sweep.hpp"
 #include "finding_file.hpp"
 #include "history/base/phrases.hpp"
-#include "nemesis/fields.hpp"
+#include "history/stored_fields.hpp"
 
 namespace faultline::triage {
 namespace {

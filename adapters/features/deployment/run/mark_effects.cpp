@@ -7,8 +7,8 @@
 #include <faultline/text.hpp>
 
 #include "history/base/phrases.hpp"
+#include "history/stored_fields.hpp"
 #include "member_changes.hpp"
-#include "nemesis/fields.hpp"
 #include "reports/run/member_notes.hpp"
 
 namespace faultline::runner {

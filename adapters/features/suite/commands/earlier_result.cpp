@@ -6,7 +6,7 @@
 #include <set>
 
 #include "adapters/platform/read_file.hpp"
-#include "nemesis/fields.hpp"
+#include "history/stored_fields.hpp"
 
 namespace faultline::cli {
 namespace {

@@ -9,7 +9,7 @@
 #include "adapters/features/campaign/ledger/matrix.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/toml_text.hpp"
-#include "nemesis/fields.hpp"
+#include "history/stored_fields.hpp"
 
 namespace faultline::cli {
 namespace {

@@ -7,8 +7,8 @@
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "history/raft/raft_rules.hpp"
+#include "history/stored_fields.hpp"
 #include "hunt_engine.hpp"
-#include "nemesis/fields.hpp"
 #include "reports/finding_title.hpp"
 #include "run_facts.hpp"
 

@@ -8,7 +8,7 @@
 #include "adapters/features/suite/planning/stored_cases.hpp"
 #include "adapters/features/suite/planning/suite_results.hpp"
 #include "adapters/platform/spelling.hpp"
-#include "nemesis/fields.hpp"
+#include "history/stored_fields.hpp"
 #include "reports/campaign/campaign_words.hpp"
 
 namespace faultline::campaign {
@@ -114,43 +114,60 @@ void HuntState::amend(CampaignReport& report, const std::string& directory) cons
   }
 }
 
+void list_fields(auto& io, HuntFinding& one) {
+  io("class", one.finding.detector);
+  io("cause", one.finding.cause);
+  io("signature", one.finding.signature);
+  io("sentence", one.finding.sentence);
+  io("directory", one.directory);
+  io("stage", one.stage);
+  io("cpu_seconds", one.cpu_seconds);
+  io("common_groups", one.common_groups);
+  io("faults", one.faults);
+  io("outdated", one.is_outdated);
+  io("recurred", one.has_recurred);
+  io("schedule", one.schedule);
+  io("bundled", one.is_bundled);
+  io("was_shrunk", one.was_shrunk);
+  io("shrunk", one.shrunk);
+  io("steps", one.steps);
+}
+
+void list_fields(auto& io, WalkTally& tally) {
+  io("count", tally.walks);
+  io("steps", tally.taken);
+  io("lacks", tally.lacks);
+}
+
+void list_fields(auto& io, HuntState& state) {
+  io("seed", state.seed);
+  io("runs_begun", state.runs_begun);
+  io("seconds", state.seconds);
+  io("cpu_seconds", state.cpu_seconds);
+  io("shrinking_seconds", state.shrinking_seconds);
+  io("finished", state.is_finished);
+  io("workloads", state.workloads);
+  io("walks", state.walks);
+}
+
 std::string to_json(const HuntState& state, const FindingTally& tally) {
-  std::vector<Value::Entry> findings;
+  FieldWriter findings;
   for (const auto& [id, one] : state.findings) {
-    findings.emplace_back(id, Value::map({{"class", one.finding.detector},
-                                          {"cause", one.finding.cause},
-                                          {"signature", one.finding.signature},
-                                          {"sentence", one.finding.sentence},
-                                          {"directory", one.directory},
-                                          {"stage", one.stage},
-                                          {"cpu_seconds", one.cpu_seconds},
-                                          {"runs", count_value(tally.runs_with(id))},
-                                          {"common_groups", list_of_strings(one.common_groups)},
-                                          {"known", tally.is_accepted(id)},
-                                          {"faults", one.faults ? count_value(*one.faults) : Value()},
-                                          {"outdated", one.is_outdated},
-                                          {"recurred", one.has_recurred},
-                                          {"schedule", one.schedule},
-                                          {"bundled", one.is_bundled},
-                                          {"was_shrunk", one.was_shrunk},
-                                          {"shrunk", one.shrunk},
-                                          {"steps", one.steps}}));
+    FieldWriter finding;
+    finding.all(one);
+    finding("runs", tally.runs_with(id));
+    finding("known", tally.is_accepted(id));
+    findings(id, finding.object());
   }
-  return faultline::to_json(Value::map({{"schema", 1},
-                                        {"seed", count_value(state.seed)},
-                                        {"runs_begun", count_value(state.runs_begun)},
-                                        {"seconds", state.seconds},
-                                        {"cpu_seconds", state.cpu_seconds},
-                                        {"shrinking_seconds", state.shrinking_seconds},
-                                        {"finished", state.is_finished},
-                                        {"recovery_ms", state.recovery_time / std::chrono::milliseconds(1)},
-                                        {"workloads", list_of_strings(state.workloads)},
-                                        {"coverage", Value::map({{"groups", list_of_strings(state.injected_groups)}})},
-                                        {"suite", cases_to_value(state.suite)},
-                                        {"walks", state.walks.to_value()},
-                                        {"episodes", state.episodes.to_value()},
-                                        {"findings", Value::map(std::move(findings))}})) +
-         "\n";
+  FieldWriter io;
+  io.all(state);
+  io("schema", 1);
+  io("recovery_ms", state.recovery_time / std::chrono::milliseconds(1));
+  io("coverage", Value::map({{"groups", list_of_strings(state.injected_groups)}}));
+  io("suite", cases_to_value(state.suite));
+  io("episodes", state.episodes.to_value());
+  io("findings", findings.object());
+  return faultline::to_json(io.object()) + "\n";
 }
 
 Result<HuntState> hunt_state_from(std::string_view json) {
@@ -159,39 +176,16 @@ Result<HuntState> hunt_state_from(std::string_view json) {
     return Error::bad_input("this is not the state of a hunt",
                             "remove the file; the hunt keeps its runs and rebuilds its state");
   const Value& stored = parsed.value();
-  HuntState state{.seed = as_count(stored.get("seed")),
-                  .runs_begun = as_count(stored.get("runs_begun")),
-                  .seconds = as_seconds(stored.get("seconds")),
-                  .cpu_seconds = as_seconds(stored.get("cpu_seconds")),
-                  .shrinking_seconds = as_seconds(stored.get("shrinking_seconds")),
-                  .is_finished = stored.get("finished") == Value(true),
-                  .recovery_time = std::chrono::milliseconds(as_count(stored.get("recovery_ms"))),
-                  .injected_groups = strings_in<std::set<std::string>>(stored.get("coverage").get("groups")),
-                  .workloads = strings_in<std::vector<std::string>>(stored.get("workloads")),
-                  .episodes = composed::Experience::from_value(stored.get("episodes")),
-                  .suite = cases_from_value(stored.get("suite")),
-                  .walks = WalkTally::from_value(stored.get("walks"))};
-  for (const auto& [key, one] : entries_in(stored.get("findings"))) {
-    // An id names a directory.
-    const std::string id = as_string(key);
-    if (id.empty() || id.find_first_not_of("0123456789abcdef") != std::string::npos) continue;
-    state.findings[id] = {.finding = {.detector = as_string(one.get("class")),
-                                      .sentence = as_string(one.get("sentence")),
-                                      .signature = as_string(one.get("signature")),
-                                      .cause = as_string(one.get("cause"))},
-                          .directory = as_string(one.get("directory")),
-                          .stage = as_string(one.get("stage")),
-                          .cpu_seconds = as_seconds(one.get("cpu_seconds")),
-                          .common_groups = strings_in<std::set<std::string>>(one.get("common_groups")),
-                          .is_bundled = one.get("bundled") == Value(true),
-                          .is_outdated = one.get("outdated") == Value(true),
-                          .was_shrunk = one.get("was_shrunk") == Value(true),
-                          .has_recurred = one.get("recurred") == Value(true),
-                          .shrunk = as_string(one.get("shrunk")),
-                          .steps = as_string(one.get("steps")),
-                          .schedule = as_string(one.get("schedule"))};
-    if (one.get("faults").is_integer()) state.findings[id].faults = as_count(one.get("faults"));
-  }
+  auto state = read_stored<HuntState>(stored);
+  state.recovery_time = std::chrono::milliseconds(as_count(stored.get("recovery_ms")));
+  read_field(state.injected_groups, stored.get("coverage").get("groups"));
+  state.suite = cases_from_value(stored.get("suite"));
+  state.episodes = composed::Experience::from_value(stored.get("episodes"));
+  read_field(state.findings, stored.get("findings"));
+  // An id names a directory.
+  std::erase_if(state.findings, [](const auto& entry) {
+    return entry.first.empty() || entry.first.find_first_not_of("0123456789abcdef") != std::string::npos;
+  });
   return state;
 }
 

@@ -11,7 +11,7 @@
 
 #include "adapters/platform/spelling.hpp"
 #include "history/base/phrases.hpp"
-#include "nemesis/fields.hpp"
+#include "history/stored_fields.hpp"
 #include "reader.hpp"
 
 namespace faultline::wire {

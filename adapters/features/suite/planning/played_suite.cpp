@@ -9,7 +9,7 @@
 #include "adapters/features/suite/planning/compare/failed_cases.hpp"
 #include "adapters/features/suite/planning/compare/lost_results.hpp"
 #include "adapters/features/suite/planning/compare/rechecks.hpp"
-#include "nemesis/fields.hpp"
+#include "history/stored_fields.hpp"
 #include "reports/causes/broken_rules.hpp"
 #include "reports/raft_situation_lines.hpp"
 #include "stored_cases.hpp"
@@ -18,31 +18,62 @@ namespace faultline::campaign {
 
 using namespace stored_fields;
 
+void list_fields(auto& io, Baseline& baseline) {
+  io("utc", baseline.utc);
+  io("commit", baseline.commit);
+  io("marks", baseline.marks);
+  io("faults", baseline.faults);
+}
+
+void list_fields(auto& io, PlayedSuite& played) {
+  io("system", played.system);
+  io("program", played.program);
+  io("commit", played.commit);
+  io("utc", played.utc);
+  io("command", played.command);
+  io("known_option", played.known_option);
+  io("plan", played.plan);
+  io("shards", played.shard.count);
+  io("seed", played.seed);
+  io("named", played.are_tests_named);
+  io("retry", played.is_retry);
+  io("needs_enough", played.needs_enough);
+  io("postponed", played.postponed);
+  io("baseline", played.baseline);
+  io("accepted_tests", played.accepted_tests);
+  io("warnings", played.warnings);
+  io("seconds", played.seconds);
+  io("interrupted", played.is_interrupted);
+  io("out_of_time", played.has_run_out_of_time);
+  io("harness_error", played.harness_error);
+}
+
 namespace {
 
-Value suite_finding_value(const CampaignFinding& finding) {
-  return Value::map({{"id", finding.id},
-                     {"class", finding.anomaly},
-                     {"cause", finding.cause},
-                     {"harms", reports::harms_value(finding)},
-                     {"known", finding.state == FindingState::known},
-                     {"follows_skew", finding.follows_skew},
-                     {"why", finding.why},
-                     {"page", finding.page},
-                     {"system_option", finding.system_option}});
+void list_finding(auto& io, CampaignFinding& finding) {
+  io("id", finding.id);
+  io("class", finding.anomaly);
+  io("cause", finding.cause);
+  io("follows_skew", finding.follows_skew);
+  io("why", finding.why);
+  io("page", finding.page);
+  io("system_option", finding.system_option);
+}
+
+Value suite_finding_value(CampaignFinding finding) {
+  FieldWriter io;
+  list_finding(io, finding);
+  io("harms", reports::harms_value(finding));
+  io("known", finding.state == FindingState::known);
+  return io.object();
 }
 
 CampaignFinding suite_finding_from(const Value& stored, const std::string& system) {
   CampaignFinding finding;
-  finding.id = as_string(stored.get("id"));
+  const FieldReader io{stored};
+  list_finding(io, finding);
   finding.target = system;
-  finding.anomaly = as_string(stored.get("class"));
-  finding.cause = as_string(stored.get("cause"));
   if (stored.get("known") == Value(true)) finding.state = FindingState::known;
-  finding.follows_skew = stored.get("follows_skew") == Value(true);
-  finding.why = as_string(stored.get("why"));
-  finding.page = as_string(stored.get("page"));
-  finding.system_option = as_string(stored.get("system_option"));
   for (const Value& harm : items_in(stored.get("harms"))) finding.symptoms.emplace_back().own_cause = as_string(harm);
   return finding;
 }
@@ -153,68 +184,22 @@ reports::SuiteReport PlayedSuite::report(const std::string& directory) const {
 std::string to_json(const PlayedSuite& played) {
   std::vector<Value> findings;
   std::ranges::transform(played.findings, std::back_inserter(findings), suite_finding_value);
-  Value baseline;
-  if (const auto& earlier = played.baseline)
-    baseline = Value::map({{"utc", earlier->utc},
-                           {"commit", earlier->commit},
-                           {"marks", marks_to_value(earlier->marks)},
-                           {"faults", list_of_strings(earlier->faults)}});
-  const Value stored = Value::map({{"schema", 1},
-                                   {"system", played.system},
-                                   {"program", played.program},
-                                   {"commit", played.commit},
-                                   {"utc", played.utc},
-                                   {"command", played.command},
-                                   {"known_option", played.known_option},
-                                   {"plan", played.plan},
-                                   {"shard", count_value(played.shard.index + 1)},
-                                   {"shards", count_value(played.shard.count)},
-                                   {"seed", count_value(played.seed)},
-                                   {"named", played.are_tests_named},
-                                   {"retry", played.is_retry},
-                                   {"needs_enough", played.needs_enough},
-                                   {"postponed", list_of_strings(played.postponed)},
-                                   {"baseline", baseline},
-                                   {"accepted_tests", list_of_strings(played.accepted_tests)},
-                                   {"warnings", list_of_strings(played.warnings)},
-                                   {"cases", cases_to_value(played.cases, Pictures::kept)},
-                                   {"findings", Value::list(std::move(findings))},
-                                   {"messages", played.messages ? summary_note(*played.messages).value : Value()},
-                                   {"seconds", played.seconds},
-                                   {"interrupted", played.is_interrupted},
-                                   {"out_of_time", played.has_run_out_of_time},
-                                   {"harness_error", played.harness_error}});
-  return faultline::to_json(stored) + "\n";
+  FieldWriter io;
+  io.all(played);
+  io("schema", 1);
+  io("shard", played.shard.index + 1);
+  io("cases", cases_to_value(played.cases, Pictures::kept));
+  io("findings", findings);
+  io("messages", played.messages ? summary_note(*played.messages).value : Value());
+  return faultline::to_json(io.object()) + "\n";
 }
 
 Result<PlayedSuite> played_suite_from(std::string_view json) {
   const auto parsed = parse_json(json);
   const Value stored = parsed ? parsed.value() : Value();
-  PlayedSuite played{.system = as_string(stored.get("system")),
-                     .commit = as_string(stored.get("commit")),
-                     .utc = as_string(stored.get("utc")),
-                     .command = as_string(stored.get("command")),
-                     .known_option = as_string(stored.get("known_option")),
-                     .plan = as_string(stored.get("plan")),
-                     .shard = {as_count(stored.get("shard")) - 1, as_count(stored.get("shards")), ""},
-                     .seed = as_count(stored.get("seed")),
-                     .are_tests_named = stored.get("named") == Value(true),
-                     .is_retry = stored.get("retry") == Value(true),
-                     .needs_enough = stored.get("needs_enough") == Value(true),
-                     .postponed = strings_in<std::set<std::string>>(stored.get("postponed")),
-                     .accepted_tests = strings_in<std::set<std::string>>(stored.get("accepted_tests")),
-                     .warnings = strings_in<std::vector<std::string>>(stored.get("warnings")),
-                     .cases = cases_from_value(stored.get("cases")),
-                     .seconds = as_seconds(stored.get("seconds")),
-                     .is_interrupted = stored.get("interrupted") == Value(true),
-                     .has_run_out_of_time = stored.get("out_of_time") == Value(true),
-                     .harness_error = as_string(stored.get("harness_error"))};
-  played.program = as_string(stored.get("program"));
-  if (const Value& earlier = stored.get("baseline"); earlier.is_map())
-    played.baseline = {.utc = as_string(earlier.get("utc")),
-                       .commit = as_string(earlier.get("commit")),
-                       .marks = marks_from_value(earlier.get("marks")),
-                       .faults = strings_in<std::set<std::string>>(earlier.get("faults"))};
+  auto played = read_stored<PlayedSuite>(stored);
+  played.shard.index = as_count(stored.get("shard")) - 1;
+  played.cases = cases_from_value(stored.get("cases"));
   for (const Value& finding : items_in(stored.get("findings")))
     played.findings.push_back(suite_finding_from(finding, played.system));
   if (stored.get("messages").is_map()) played.messages = stored_summary(stored.get("messages"));

@@ -5,11 +5,8 @@
 #include <charconv>
 
 #include "history/base/amounts.hpp"
-#include "nemesis/fields.hpp"
 
 namespace faultline::campaign {
-
-using namespace stored_fields;
 
 namespace {
 
@@ -69,21 +66,6 @@ void WalkTally::merge(const WalkTally& other) {
   walks += other.walks;
   for (const auto& [name, count] : other.taken) taken[name] += count;
   lacks.insert(other.lacks.begin(), other.lacks.end());
-}
-
-Value WalkTally::to_value() const {
-  std::vector<Value::Entry> counts;
-  for (const auto& [name, count] : taken) counts.emplace_back(name, count_value(count));
-  return Value::map({{"count", count_value(walks)},
-                     {"steps", Value::map(std::move(counts))},
-                     {"lacks", Value::map(std::vector<Value::Entry>(lacks.begin(), lacks.end()))}});
-}
-
-WalkTally WalkTally::from_value(const Value& value) {
-  WalkTally tally{as_count(value.get("count"))};
-  for (const auto& [name, count] : entries_in(value.get("steps"))) tally.taken[as_string(name)] = as_count(count);
-  for (const auto& [name, lack] : entries_in(value.get("lacks"))) tally.lacks[as_string(name)] = as_string(lack);
-  return tally;
 }
 
 WalkPlanner::WalkPlanner(SuiteOffer offer, WalkTally& tally)

@@ -17,8 +17,6 @@ struct WalkTally {
   std::map<std::string, std::string> lacks = {};
 
   void merge(const WalkTally& other);
-  [[nodiscard]] Value to_value() const;
-  static WalkTally from_value(const Value& value);
 };
 
 class WalkPlanner {

@@ -15,7 +15,7 @@
 #include "adapters/run/model_program/command.hpp"
 #include "adapters/run/run_config.hpp"
 #include "history/raft/rule_notes.hpp"
-#include "nemesis/fields.hpp"
+#include "history/stored_fields.hpp"
 
 namespace faultline::triage {
 namespace {

@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "history/stored_fields.hpp"
 #include "nemesis/episode_records.hpp"
-#include "nemesis/fields.hpp"
 #include "nemesis/unknown_request.hpp"
 
 namespace faultline::triage {

@@ -15,7 +15,7 @@
 #include "adapters/live/local/procfs.hpp"
 #include "adapters/platform/system.hpp"
 #include "history/base/phrases.hpp"
-#include "nemesis/fields.hpp"
+#include "history/stored_fields.hpp"
 
 namespace faultline::runner {
 namespace {
