@@ -3,6 +3,10 @@
 // A node handles a message some time after its delivery, in an order of its own, or never. So each node has two models.
 // One takes the messages as they are delivered, and the other when the node shows that it has handled them. A situation
 // counts only if both find it.
+//
+// A situation can still be counted wrongly if the node's state changed a moment before it handled the message, as when
+// a leader has just stepped down. A caller that gives up without closing its connection, as in gRPC, counts as having
+// received the reply. The replies to Ratis's snapshots are not read, so those snapshots are not counted.
 #pragma once
 
 #include <faultline/system_event.hpp>

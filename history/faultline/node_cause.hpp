@@ -29,6 +29,8 @@ struct CrashDiagnosis {
   std::vector<std::string> stack;  // what the runtime printed about the crash, followed by the native stack
 };
 
+// The cause is the first of these that is available: a failed assertion; a panic, a sanitizer's report or the innermost
+// exception; the first three stack frames outside the runtime; the last error in the log; and the exit status.
 CrashDiagnosis diagnose_crash(const CrashEvidence& evidence);
 
 // What a live run knows of stuck nodes, beside the event that reports them.

@@ -3,6 +3,9 @@
 //
 // They follow from figures 2 and 13 of the Raft paper, and from chapter 4 and section 9.6 of Ongaro's thesis. Runs store
 // the ids, so an id never changes its meaning.
+//
+// To add one, write its row here, its condition into checker/raft/situations.cpp, and an exchange into
+// tests/checker/raft/situations_test.cpp.
 #pragma once
 
 #include <array>

@@ -4,6 +4,9 @@
 // drain goes on, with an invocation of its own or with the drain's. A drain is not atomic: others may enqueue and dequeue
 // meanwhile. So its dequeues may have happened in any order between its invocation and its completion, and so did one
 // that found nothing, if the drain says that it emptied the queue; that one shows what was lost.
+//
+// A drain that never returned may have taken any element that no other operation took. One that took as many elements
+// as its argument allows need not have emptied the queue.
 #pragma once
 
 #include <map>

@@ -3,8 +3,8 @@
 // A seed enables two to four patterns (swarm testing): single fault groups, and sequences that name nodes by role. An
 // episode is one pattern, often with further faults inside it or right after it. The next episode begins when the
 // cluster serves again, and sometimes before. Durations are in units of the system's recovery time, Drawing::scale.
-// A live run may instead compose its episodes from parts; see recipe.hpp. docs/internals/sampling.md lists the
-// patterns, and docs/internals/episodes.md the parts. Pure.
+// A live run may instead compose its episodes from parts; see recipe.hpp. nemesis/drawing/episodes.cpp has the
+// sequences, and docs/internals/episodes.md lists the parts. Pure.
 #pragma once
 
 #include <faultline/nemesis.hpp>

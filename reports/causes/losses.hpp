@@ -1,7 +1,15 @@
 // Losses: whether a missed write is lost, and which fault may be named for it.
 //
 // A replica that lags and a store that has forgotten give the same three operations. What was read afterwards tells
-// them apart; docs/internals/causes.md has the rule. The arguments of the constructor must outlive the object.
+// them apart. Suppose that a client writes 1 and then 2, and a later read returns 1. The write of 2 is lost only if:
+//
+// 1. It began after the write of 1 was acknowledged, and was itself acknowledged before the read began.
+// 2. No later read returns 2, or any other write that this read missed.
+// 3. A majority of the nodes returned 1 while they were up to date: during the final reads, or after they had returned
+//    a newer write. Where no majority is ever asked, the final reads decide. On a single server, it is enough that the
+//    server crashed between the write and the read.
+//
+// The arguments of the constructor must outlive the object.
 #pragma once
 
 #include <faultline/wrong_reads.hpp>
@@ -30,7 +38,8 @@ class Losses {
   // log has no gaps. REQUIRES: it missed a write.
   [[nodiscard]] bool has_outlived_its_term(const WrongRead& wrong) const;
 
-  // The faults that a sentence may name. Those of a node include those of its leader.
+  // The faults that a sentence may name. Those of a node include those of its leader. The cause `outgoing-writer` takes
+  // the writer's, `amnesia` and a loss without a status probe take all, and the other causes take the reader's.
   enum class Suspects : std::uint8_t { of_reader, of_writer, all };
   // The fault between the write and the answer that best explains the loss, or null. REQUIRES: is_lost(wrong).
   [[nodiscard]] const FaultBand* fault_before(const WrongRead& wrong, Suspects suspects) const;

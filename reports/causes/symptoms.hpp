@@ -1,4 +1,8 @@
-// Files the symptoms that one episode left on one node under one finding. docs/internals/causes.md has the rules. Pure.
+// Files the symptoms that one episode left on one node under one finding. Pure.
+//
+// Wrong data is one finding, and is reported as different digests, or else as a lost write, or else as the earliest
+// other anomaly. Lack of service is a second finding, which covers stalls, lagging followers and a missing failover.
+// Crashes, broken invariants and different lists of members are not grouped.
 #pragma once
 
 #include <faultline/finding.hpp>

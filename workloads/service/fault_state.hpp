@@ -3,6 +3,10 @@
 // It demands only what every correct Raft does. A majority owes a failover if its nodes hear each other in both
 // directions and the others in neither, since a one-way link can keep a useless leader in office. An excuse ends with
 // its fault, except where a fault may leave something behind that no note shows.
+//
+// After a fault, the limit of the next failover starts only once the nodes have had time to recover: for as long again
+// as the fault lasted, and at least for that limit. A node that has restarted gets that limit from its first answer,
+// but no more than the limit of a recovery in all. A passed audit ends all of these allowances but the first.
 #pragma once
 
 #include <faultline/fault_record.hpp>

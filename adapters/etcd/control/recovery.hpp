@@ -1,5 +1,8 @@
 // etcd's part in a recovery with --force-new-cluster; see live::Procedures. Private to adapters/etcd.
 //
+// Such a recovery may lose writes that the surviving member did not know to be committed. So the clients are held, and
+// the member catches up and is stopped cleanly. The history can then be checked as strictly as in any other run.
+//
 // The cluster calls it for one step at a time, from a thread in the client network.
 #pragma once
 

@@ -3,6 +3,9 @@
 // A tracer would keep out the clock fault, debuggers and LeakSanitizer, so the daemon's own limit on cores is raised
 // instead. That is done only while the kernel would write the core into the node's data directory, which is the run's to
 // remove. No setting of the machine changes. One thread at a time.
+//
+// A daemon's working directory is checked when it becomes ready. One that leaves its data directory later may leave a
+// core file behind in its new directory.
 #pragma once
 
 #include <sys/types.h>

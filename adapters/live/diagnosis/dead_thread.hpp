@@ -1,4 +1,7 @@
 // Finds a thread or task that died of an exception while its process lived on. Pure.
+//
+// It knows the reports of Python's threads and asyncio, Ruby and the JVM. It can miss an asyncio task, because asyncio
+// reports a dead task only when nothing refers to it any more.
 #pragma once
 
 #include <string>

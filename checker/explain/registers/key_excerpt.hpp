@@ -10,6 +10,8 @@
 //     first observer, and the next change after the window and after each suspect.
 //
 // Leaving out operations proves nothing, so a core must begin within the window, or be small and have no failed cas.
+//
+// If the key has several violations, the core need not show the first.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,8 @@
 // The tests of what a client is told about its write.
+//
+// A client that is to wait at a deposed leader must not time out before that node has heard of its successor. If the
+// node's term is not known, that is checked only until the links work again. No test can see whether a server has
+// retried a request internally.
 #include "topics.hpp"
 
 namespace faultline::suite {

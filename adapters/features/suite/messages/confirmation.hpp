@@ -3,6 +3,9 @@
 // Where nothing has disturbed an exchange, the earlier messages predict a field of the next one: once a follower has
 // accepted the entries up to 7, the leader goes on after 7. Each such trial goes into the Tally of that field. A broken
 // rule is a finding only if all the fields that it rests on are confirmed, or were named by the user.
+//
+// Some fields stay unconfirmed. The end of a log shows only in a second election, and a commit index that is wrong from
+// the first write on cannot be told from a field that means something else.
 #pragma once
 
 #include <array>

@@ -1,4 +1,7 @@
 // Time namespaces, as Docker gives each container one. They move the monotonic clocks of their processes by fixed offsets.
+//
+// A process is skewed from the time that its namespace shows. The exception is a child that an untraced process forks
+// into a new namespace during a fault, without executing a program: a change of rate also multiplies its offset.
 #pragma once
 
 #include <sys/types.h>

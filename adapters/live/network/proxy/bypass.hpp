@@ -2,6 +2,8 @@
 //
 // A connection that is open is attributed by its owner. One that is closed has no owner any more. It counts only where
 // nobody but peers connects to that port, and only against a node that has not tried the proxy during the partition.
+//
+// With `one-port`, a bypass is noticed only if its connection is still open when the partition ends.
 #pragma once
 
 #include <functional>
