@@ -10,8 +10,10 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL "Quick")
 endif()
 faultline_room(checker EXPORTED SANITIZED SOURCES_FROM . models search search/foresight register monitors monitors/containers monitors/counters
                                              monitors/sets proof explain explain/classes online txn txn/verifier weak mvcc mvcc/assignment
-                                             mvcc/verifier cumulative program raft register/prices proof/counting explain/registers search/containers
+                                             mvcc/verifier cumulative program register/prices proof/counting explain/registers search/containers
                APART ${large_templates} proof txn/verifier+mvcc/verifier+weak/verify.cpp+weak/convergence_verify.cpp+weak/log_verify.cpp
-                     engines.cpp+search+register+monitors/sets monitors+txn+weak explain+recording_hints.cpp+program/merging.cpp+mvcc raft
+                     engines.cpp+search+register+monitors/sets monitors+txn+weak explain+recording_hints.cpp+program/merging.cpp+mvcc
                DEPENDS history
                PRIVATE fmt::fmt Threads::Threads $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+# Only the suite reads messages, so a first run need not compile their rules.
+faultline_room(checker_raft SANITIZED SOURCES_FROM raft DEPENDS checker PRIVATE fmt::fmt)

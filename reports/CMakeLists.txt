@@ -1,7 +1,8 @@
 find_package(fmt REQUIRED)
 find_package(ZLIB REQUIRED)
-faultline_room(reports EXPORTED LIGHT SOURCES_FROM . run causes text html run_page pictures steps page_data campaign properties suite stored
+faultline_room(reports EXPORTED LIGHT SOURCES_FROM . run causes text html run_page pictures steps page_data campaign properties stored
                DEPENDS checker PRIVATE fmt::fmt ZLIB::ZLIB)
+faultline_room(reports_suite LIGHT SOURCES_FROM suite DEPENDS reports PRIVATE fmt::fmt)
 
 # The built shell is part of the tree, so that no build needs node; see web/README.md for how it is made.
 set(shell_source "${CMAKE_CURRENT_BINARY_DIR}/shell.cpp")

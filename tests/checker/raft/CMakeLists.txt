@@ -4,4 +4,4 @@ target_link_libraries(observed_simulator PRIVATE faultline::raft_core faultline_
 faultline_batch(observed_simulator "${core}")
 faultline_optimise(observed_simulator g standard)
 
-faultline_tests(checker_raft COMPUTES DEPENDS checker raft_host wire wire_formats PRIVATE observed_simulator)
+faultline_tests(checker_raft COMPUTES DEPENDS checker_raft raft_host wire wire_formats PRIVATE observed_simulator)
