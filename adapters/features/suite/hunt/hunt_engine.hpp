@@ -1,7 +1,7 @@
 // HuntEngine: keeps the cores busy with the runs that a HuntPlanner chooses, until the budget is used up.
 //
 // Every job is a child process of a JobPool. A live run mostly waits, so the number of jobs follows the idle time of
-// the cores. A new finding is printed at once and bundled into findings/ID/; it is then shrunk, in at most a third
+// the cores. A new finding is printed at once and bundled into findings/ID/; it is then shrunk, in at most a quarter
 // of the budget, and bundled again (hunt_findings.cpp). One thread.
 #pragma once
 
