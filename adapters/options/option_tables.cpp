@@ -362,7 +362,8 @@ std::vector<OptionSpec> shrink_options() {
 }
 
 std::vector<OptionSpec> init_options() {
-  return {
+  return in_sections({
+      heading("A description and a client"),
       {"client", choice, "LANGUAGE", "python",
        "language of the client; http and lines map operations to requests, without a program", language_choices(),
        usual},
@@ -374,7 +375,22 @@ std::vector<OptionSpec> init_options() {
       {"properties", flag, "", "", "also write a model program with example rules about a whole history", ""},
       {"decoder", flag, "", "", "also write a decoder program for the messages between nodes", ""},
       nodes_of_option(),
-  };
+      heading("A nightly job"),
+      {"ci", choice, "SERVICE", "", "write a campaign and the workflow that runs it, at the top of your repository",
+       "github|gitlab", usual},
+      {"system", text, "FILE.toml", "", "with --ci: test this description, or the one in this directory", "", usual},
+      {"target", choice, "TARGET", "", "with --ci: test the etcd of the runner's distribution", "etcd", usual},
+      {"binary", text, "PROGRAM", "", "with --ci: test this etcd", "", usual},
+      {"endpoints", list, "URL,…", "", "with --ci: test a cluster that is already running", "", usual},
+      {"nemesis", list, "FAULTS", "", "with --endpoints: faults to inject over SSH (default: none)",
+       "none|partition|clock-skew|kill|pause|packet", usual},
+      {"build", text, "COMMAND", "",
+       "with --ci: shell command that builds or fetches the system, run at the top of the repository", "", usual},
+      {"package", text, "URL", "",
+       "with --ci: where the job gets Faultline; git+URL[@COMMIT], or a static archive (default: the origin and commit "
+       "of this build)",
+       "", usual},
+  });
 }
 
 std::vector<OptionSpec> doctor_options() {

@@ -27,6 +27,7 @@ bool is_in_catalogue(std::string_view name) { return std::ranges::count(split(ca
 
 std::filesystem::path catalogue_directory(std::string_view name) { return shipped_directory("catalogue", name); }
 std::filesystem::path example_directory(std::string_view name) { return shipped_directory("examples", name); }
+std::filesystem::path ci_template(std::string_view name) { return shipped_directory("ci", name); }
 
 std::filesystem::path actions_file_named(const std::string& name) {
   if (name != "kubectl" && name != "systemctl") return name;

@@ -86,7 +86,8 @@ class Runner:
         self.bench = bench
         self.numbers = itertools.count()
         assert bench.shell(f'''
-            mkdir -p package/{{DEBIAN,usr/bin}} user/{{tools,faults}} stubs
+            mkdir -p package/{{DEBIAN,usr/bin}} user/{{tools,faults,.github/actions/faultline}} stubs
+            cp "{bench.template('action.yml')}" user/.github/actions/faultline
             printf 'Package: faultline\\nVersion: 1\\nArchitecture: all\\nMaintainer: -\\nDescription: -\\n' >package/DEBIAN/control
             ln -s "{bench.binary}" "{bench.template('faultline-nights')}" package/usr/bin/
             dpkg-deb -b package user/tools/faultline.deb
@@ -130,13 +131,13 @@ class Runner:
 
 
 class GitHub(Runner):
-    def steps_of(self, job, filled):
+    def steps_of(self, job, filled, checkout):
         """Each step with its inputs, and the steps of the local action in its place."""
         for step in job['steps']:
             if step.get('uses') != './.github/actions/faultline':
                 yield step, {}
                 continue
-            action = yaml.safe_load(self.bench.template('action.yml').read_text())
+            action = yaml.safe_load((checkout / step['uses'] / 'action.yml').read_text())
             assert step['with'].keys() <= action['inputs'].keys()
             inputs = {f'inputs.{name}': filled(step['with'].get(name, one.get('default'))) for name, one in action['inputs'].items()}
             yield from ((inner, inputs) for inner in action['runs']['steps'])
@@ -145,7 +146,7 @@ class GitHub(Runner):
         """The exit code of the job, and its summary."""
         cwd, variables = self.machine()
         summary, artefacts = cwd.parent / 'summary.md', self.bench.folder / 'artefacts'
-        paths = cwd.parent / 'paths'
+        paths, outputs = cwd.parent / 'paths', cwd.parent / 'outputs'
         summary.touch()
         paths.touch()
         variables.update(GITHUB_REF=ref, GITHUB_SERVER_URL=self.url)
@@ -153,18 +154,28 @@ class GitHub(Runner):
                   **{f'env.{name}': text for name, text in workflow.get('env', {}).items()}, **values}
 
         def filled(text):
-            return re.sub(r'\$\{\{ (.*?) \}\}', lambda match: str(values[match[1]]), str(text))
+            text = str(text).lower() if isinstance(text, bool) else str(text)
+            return re.sub(r"\$\{\{ (?:'(.*?)'|(.*?)) \}\}", lambda match: match[1] or str(values[match[2]]), text)
 
         code = 0
-        for step, inputs in self.steps_of(job, filled):
+        for step, inputs in self.steps_of(job, filled, cwd):
             values.update(inputs)
+            if step.get('if') != 'always()' and (code != 0 or not holds(step.get('if', "'true'"), values)):
+                continue
             action, options = step.get('uses', '').partition('@')[0], {key: filled(text) for key, text in step.get('with', {}).items()}
             own = {key: filled(text) for part in (workflow, job, step) for key, text in part.get('env', {}).items()}
-            if code != 0 and step.get('if') != 'always()':
-                continue
             if 'run' in step:
                 own.update(GITHUB_STEP_SUMMARY=str(summary), GITHUB_PATH=str(paths), PATH=':'.join([*paths.read_text().split(), variables['PATH']]))
-                code = self.bench.shell(filled(step['run']), cwd, {**variables, **own}) or code
+                outputs.write_text('')
+                code = self.bench.shell(filled(step['run']), cwd, {**variables, **own, 'GITHUB_OUTPUT': str(outputs)}) or code
+                for name, _, text in (line.partition('=') for line in outputs.read_text().splitlines()):
+                    values[f'steps.{step["id"]}.outputs.{name}'] = text
+            elif action == 'actions/cache/restore':
+                entry = self.bench.folder / 'actions-cache' / options['key']
+                copy_tree(entry, cwd / options['path'])
+                values[f'steps.{step["id"]}.outputs.cache-hit'] = 'true' if entry.exists() else ''
+            elif action == 'actions/cache/save':
+                copy_tree(cwd / options['path'], self.bench.folder / 'actions-cache' / options['key'])
             elif action == 'actions/upload-artifact':
                 shutil.rmtree(artefacts / options['name'], ignore_errors=True)
                 copy_tree(cwd / options['path'], artefacts / options['name'])
@@ -184,13 +195,14 @@ class GitHub(Runner):
 class GitLab(Runner):
     def play(self, pipeline, name, own=None):
         job = gitlab_job(pipeline, name)
+        given = {key: text.replace('$$', '$') for key, text in (pipeline.get('variables', {}) | job.get('variables', {})).items()}
         cwd, variables = self.machine()
         variables.update(CI_API_V4_URL=f'{self.url}/api', CI_JOB_TOKEN='secret', CI_DEFAULT_BRANCH='main')
         self.check_out(cwd, variables, 'read')
         copy_tree(self.bench.folder / 'cache', cwd)
         code = self.bench.shell('\n'.join(job['before_script'] + job['script']), cwd,
-                                {**variables, **pipeline['variables'], **job.get('variables', {}), **(own or {})})
-        for store, rule in ((name, job['artifacts']), ('cache', job.get('cache', {}))):
+                                {**variables, **given, **(own or {})})
+        for store, rule in [(name, job['artifacts']), *(('cache', rule) for rule in job['cache'])]:
             if rule.get('policy') == 'pull':
                 continue
             for path in rule.get('paths', []) if code == 0 or rule.get('when') == 'always' else []:

@@ -29,6 +29,7 @@ LIMIT = 280
 
 class Bench:
     def __init__(self, binary, source):
+        self.limit = LIMIT
         self.binary = pathlib.Path(binary).resolve()
         self.source = pathlib.Path(source).resolve()
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix='faultline-ci-'))
@@ -50,7 +51,7 @@ class Bench:
     def shell(self, script, cwd, extra=None):
         cwd.mkdir(parents=True, exist_ok=True)
         done = subprocess.run(['bash', '-e', '-o', 'pipefail', '-c', script], cwd=cwd, env={**self.environment, **(extra or {})},
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=LIMIT, check=False)
+                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=self.limit, check=False)
         print(done.stdout.decode('utf-8', 'replace'), end='')
         return done.returncode
 
@@ -260,7 +261,7 @@ def release(bench):
     oldest = {'cache': 5, 'checkout': 5, 'setup-go': 6, 'upload-artifact': 6, 'download-artifact': 7}
     for file in [*bench.source.glob('.github/workflows/*.yml'), *bench.template('').glob('*.yml')]:
         for name, version in re.findall(r'uses: actions/(\S+)@v(\d+)', file.read_text()):
-            assert int(version) >= oldest[name], (file, name)
+            assert int(version) >= oldest[name.partition('/')[0]], (file, name)
 
 
 # The fields of batch/v1 Job and what they hold that the template may use (Kubernetes API reference, v1.30 and later).

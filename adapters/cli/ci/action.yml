@@ -1,9 +1,11 @@
-# Runs the Raft suite or a campaign, as a step after the checkout and the build of your system. Copy it to
-# .github/actions/faultline/action.yml. github-actions.yml is a workflow that uses it.
+# Runs the Raft suite or a campaign, as a step after the checkout and the build of your system. Its place is
+# .github/actions/faultline/action.yml. `faultline init --ci github` writes it, with a workflow that uses it.
 name: Faultline
 description: Runs fault tests, shows their summary, and fails if something broke.
 inputs:
-  package: {description: "URL or path of faultline's static archive, or of a .deb for this runner's release", required: true}
+  package:
+    description: "git+URL@COMMIT to build and cache faultline; or the URL or path of its static archive, or of a .deb for this runner's release"
+    required: true
   token: {description: "Reads the package, if that is a release asset of a private repository", default: "${{ github.token }}"}
   campaign: {description: "The campaign's file. The suite takes its known findings from it", default: ""}
   system: {description: "Your description. With it, the Raft suite is played instead of the campaign", default: ""}
@@ -11,15 +13,46 @@ inputs:
   options: {description: "Further options of `faultline suite` or `faultline campaign`", default: ""}
   history: {description: "The branch with earlier nights, which needs `contents: write`; empty for none", default: nights}
   baseline: {description: "The branch with the suite's result on the default branch, likewise", default: suite-baseline}
+  sudo: {description: "Whether faultline runs as root if it can. A test of a running cluster does not need that", default: "true"}
   artifact: {description: The name of the artifact with the pages, default: night}
   megabytes: {description: "The most that is uploaded, before compression", default: "90"}
   retention-days: {description: How long the artifact is kept, default: "7"}
 runs:
   using: composite
   steps:
+    - id: source
+      shell: bash
+      env: {PACKAGE: "${{ inputs.package }}"}
+      run: |
+        [[ $PACKAGE == git+* ]] || exit 0
+        # The cache would keep the first build of a branch for ever.
+        [[ $PACKAGE =~ @([0-9a-f]{40})$ ]] || { echo "$PACKAGE must end with @ and the 40 digits of a commit"; exit 64; }
+        source /etc/os-release
+        echo "key=faultline-$ID-$VERSION_ID-$(uname -m)-${BASH_REMATCH[1]}" >>"$GITHUB_OUTPUT"
+    - id: cache
+      if: steps.source.outputs.key != ''
+      uses: actions/cache/restore@v5
+      with: {path: "${{ runner.temp }}/faultline-built.deb", key: "${{ steps.source.outputs.key }}"}
+    - if: steps.source.outputs.key != '' && steps.cache.outputs.cache-hit != 'true'
+      shell: bash
+      env: {PACKAGE: "${{ inputs.package }}"}
+      run: |
+        url=${PACKAGE#git+} source=$(mktemp -d -p "$RUNNER_TEMP")
+        git init --quiet "$source"
+        git -C "$source" remote add -- origin "${url%@*}"
+        git -C "$source" fetch --quiet --depth 1 origin "${url##*@}" || { echo "cannot fetch $PACKAGE; it must be readable without a login"; exit 3; }
+        git -C "$source" checkout --quiet FETCH_HEAD
+        "$source/adapters/cli/package/deb"
+        mv "$source"/build/release/faultline_*.deb "$RUNNER_TEMP/faultline-built.deb"
+        rm -rf "$source"
+    # actions/cache itself would save only if the job passes, so every night with a finding would build again.
+    - if: steps.source.outputs.key != '' && steps.cache.outputs.cache-hit != 'true'
+      uses: actions/cache/save@v5
+      with: {path: "${{ runner.temp }}/faultline-built.deb", key: "${{ steps.source.outputs.key }}"}
     - shell: bash
       env: {PACKAGE: "${{ inputs.package }}", GH_TOKEN: "${{ inputs.token }}"}
       run: |
+        [[ $PACKAGE != git+* ]] || PACKAGE=$RUNNER_TEMP/faultline-built.deb
         fetch() {
           if [ -e "$PACKAGE" ]; then
             cat "$PACKAGE$1"
@@ -38,7 +71,7 @@ runs:
           fetch "" >"$RUNNER_TEMP/faultline.deb"
           sudo=$([ "$(id -u)" = 0 ] || echo sudo)
           $sudo apt-get update
-          $sudo apt-get install -y --no-remove "$RUNNER_TEMP/faultline.deb"
+          $sudo apt-get install -y --no-remove --reinstall --allow-downgrades "$RUNNER_TEMP/faultline.deb"
         fi
     # A native crash gets its stack from a core file. A runner of your own keeps its settings.
     - shell: bash
@@ -54,6 +87,7 @@ runs:
         OPTIONS: ${{ inputs.options }}
         HISTORY: ${{ inputs.history }}
         BASELINE: ${{ inputs.baseline }}
+        SUDO: ${{ inputs.sudo }}
         MAIN: refs/heads/${{ github.event.repository.default_branch }}
         OUT: ${{ runner.temp }}/${{ inputs.artifact }}
       run: |
@@ -64,7 +98,7 @@ runs:
         trap 'rm -f "$variables"' EXIT
         export -p >"$variables"
         as_root() {
-          if sudo -n true 2>/dev/null; then sudo bash -c 'source "$0"; exec "$@"' "$variables" "$@"; else "$@"; fi
+          if [ "$SUDO" = true ] && sudo -n true 2>/dev/null; then sudo bash -c 'source "$0"; exec "$@"' "$variables" "$@"; else "$@"; fi
         }
         earlier=$OUT-earlier
         if [ -z "$SYSTEM" ]; then

@@ -1,6 +1,7 @@
-# The Raft suite for each pull request, and a campaign every night. Copy this file to .github/workflows/faultline.yml
-# and action.yml to .github/actions/faultline/action.yml, and set `env`. If your system is no Raft, or is a built-in target
-# without a description, remove the jobs `suite` and `suite-baseline`.
+# The Raft suite for each pull request, and a campaign every night. `faultline init --ci github` fills this file in.
+# To do that by hand, copy it to .github/workflows/faultline.yml and action.yml to .github/actions/faultline/action.yml,
+# and set `env`. If your system is no Raft, or is a built-in target without a description, remove the jobs `suite` and
+# `suite-baseline`.
 #
 # With 3 minutes for each job's setup, 31 nights and 120 suites take 1,828 minutes a month. Earlier results are kept in
 # the branches `nights` and `suite-baseline`, which the first runs create. Only jobs on the default branch may write.
@@ -16,8 +17,11 @@ on:
 permissions:
   contents: read
 env:
-  PACKAGE: https://github.com/OWNER/REPOSITORY/releases/download/TAG/faultline-linux-amd64.tar.gz # with its .sha256 beside it
-  BUILD: make # the command that builds your system
+  # git+URL@COMMIT builds Faultline and caches it. The URL of its static archive, with the .sha256 beside it, works too.
+  # The jobs' time limits allow 30 minutes for that build.
+  PACKAGE: git+https://github.com/OWNER/faultline.git@COMMIT
+  # The command that builds your system.
+  BUILD: make
   SYSTEM: faults/system.toml
   CAMPAIGN: faults/nightly.toml
 jobs:
@@ -25,7 +29,7 @@ jobs:
   suite:
     if: github.event_name != 'schedule' && github.ref_name != github.event.repository.default_branch
     runs-on: ubuntu-24.04
-    timeout-minutes: 20
+    timeout-minutes: 50
     concurrency:
       group: faultline-suite-${{ github.ref }}
       cancel-in-progress: true
@@ -46,7 +50,7 @@ jobs:
     permissions:
       contents: write
     runs-on: ubuntu-24.04
-    timeout-minutes: 20
+    timeout-minutes: 50
     concurrency: faultline-suite-baseline
     steps:
       - uses: actions/checkout@v6
@@ -65,7 +69,7 @@ jobs:
     permissions:
       contents: write
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 75
     steps:
       - uses: actions/checkout@v6
       - run: sh -ec "$BUILD"

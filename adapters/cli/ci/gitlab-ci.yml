@@ -1,7 +1,8 @@
-# The Raft suite for each merge request, and a campaign every night. Include this file from .gitlab-ci.yml, give the
-# pipeline a schedule, and set these under `variables` there:
+# The Raft suite for each merge request, and a campaign every night. `faultline init --ci gitlab` fills this file in.
+# To do that by hand, include it from .gitlab-ci.yml, give the pipeline a schedule, and set these under `variables` there:
 #
-#   PACKAGE        the URL of the static archive, with its .sha256 beside it. In a private project, use its package registry:
+#   PACKAGE        git+URL@COMMIT, to build Faultline and cache it; the jobs' time limits allow 30 minutes for that.
+#                  Or the URL of the static archive, with its .sha256 beside it. In a private project, use its package registry:
 #                  $CI_API_V4_URL/projects/$CI_PROJECT_ID/packages/generic/faultline/VERSION/faultline-linux-amd64.tar.gz
 #   BUILD          the command that builds your system; default: make
 #   SYSTEM         the description of your Raft; without it there is only the campaign
@@ -20,24 +21,44 @@
 #
 # With 3 minutes for each job's setup, 31 nights and 120 suites take 1,828 minutes a month. The cache keeps earlier
 # results, so the runners have to share it.
+.faultline-built: &built {key: faultline-built, paths: [.faultline-built], when: always}
+
 .faultline:
   stage: test
   image: debian:12
   before_script:
     - apt-get update
-    - apt-get install -y --no-remove curl ca-certificates iproute2 nftables elfutils
+    - apt-get install -y --no-remove curl ca-certificates git iproute2 nftables elfutils python3
     - unpacked=$(mktemp -d) token= code=0
-    - case ${PACKAGE:?set it to the URL of the static archive} in "$CI_API_V4_URL"/*) token=$CI_JOB_TOKEN ;; esac
-    - fetch() { curl -fsSL ${token:+--header "JOB-TOKEN:$token"} "$1"; }
-    - fetch "$PACKAGE" >"$unpacked/faultline.tar.gz"
-    - echo "$(fetch "$PACKAGE.sha256" | cut -c -64)  $unpacked/faultline.tar.gz" | sha256sum --check
-    - tar -xzf "$unpacked/faultline.tar.gz" -C "$unpacked"
-    - export PATH="$unpacked/faultline/bin:$PATH" CAMPAIGN="${CAMPAIGN:-faults/nightly.toml}"
+    - case ${PACKAGE:?set it to git+URL@COMMIT, or to the URL of the static archive} in "$CI_API_V4_URL"/*) token=$CI_JOB_TOKEN ;; esac
+    - |
+      if [[ $PACKAGE == git+* ]]; then
+        # The cache would keep the first build of a branch for ever.
+        [[ $PACKAGE =~ @([0-9a-f]{40})$ ]] || { echo "$PACKAGE must end with @ and the 40 digits of a commit"; exit 64; }
+        url=${PACKAGE#git+} built=$PWD/.faultline-built/$(source /etc/os-release && echo "$ID-$VERSION_ID")-$(uname -m)-${PACKAGE##*@}.deb
+        if [ ! -e "$built" ]; then
+          git init --quiet "$unpacked"
+          git -C "$unpacked" remote add -- origin "${url%@*}"
+          git -C "$unpacked" fetch --quiet --depth 1 origin "${url##*@}" || { echo "cannot fetch $PACKAGE; it must be readable without a login"; exit 3; }
+          git -C "$unpacked" checkout --quiet FETCH_HEAD
+          "$unpacked/adapters/cli/package/deb"
+          rm -rf .faultline-built
+          install -D -m 644 "$unpacked"/build/release/faultline_*.deb "$built"
+        fi
+        apt-get install -y --no-remove "$built"
+      else
+        fetch() { curl -fsSL ${token:+--header "JOB-TOKEN:$token"} "$1"; }
+        fetch "$PACKAGE" >"$unpacked/faultline.tar.gz"
+        echo "$(fetch "$PACKAGE.sha256" | cut -c -64)  $unpacked/faultline.tar.gz" | sha256sum --check
+        tar -xzf "$unpacked/faultline.tar.gz" -C "$unpacked"
+        export PATH="$unpacked/faultline/bin:$PATH"
+      fi
+    - export CAMPAIGN="${CAMPAIGN:-faults/nightly.toml}"
     - sh -ec "${BUILD:-apt-get install -y --no-remove build-essential && make}"
 
 .faultline-suite:
   extends: .faultline
-  timeout: 20 minutes
+  timeout: 50 minutes
   script:
     - set -- --system "$SYSTEM" --budget "${SUITE_BUDGET:-5m}" $SUITE_OPTIONS
     - if [ -e "$CAMPAIGN" ]; then set -- "$@" --known "$CAMPAIGN"; fi
@@ -68,20 +89,20 @@ suite:
     - if: $SYSTEM && $CI_PIPELINE_SOURCE == "merge_request_event"
     # Opening a merge request starts no branch pipeline, so a branch is tested also before it has one.
     - if: $SYSTEM && $CI_COMMIT_BRANCH && $CI_COMMIT_BRANCH != $CI_DEFAULT_BRANCH
-  cache: {key: suite-baseline, paths: [suite-baseline.json], unprotect: true, policy: pull}
+  cache: [{key: suite-baseline, paths: [suite-baseline.json], unprotect: true, policy: pull}, *built]
 
 suite-baseline:
   extends: .faultline-suite
   rules:
     - if: $SYSTEM && $CI_PIPELINE_SOURCE == "push" && $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
-  cache: {key: suite-baseline, paths: [suite-baseline.json], unprotect: true, when: always}
+  cache: [{key: suite-baseline, paths: [suite-baseline.json], unprotect: true, when: always}, *built]
 
 campaign:
   extends: .faultline
-  timeout: 45 minutes
+  timeout: 75 minutes
   rules:
     - if: $CI_PIPELINE_SOURCE == "schedule" || $CI_PIPELINE_SOURCE == "web"
-  cache: {key: nights, paths: [nights], when: always}
+  cache: [{key: nights, paths: [nights], when: always}, *built]
   script:
     - faultline campaign "$CAMPAIGN" --budget "${NIGHT_BUDGET:-25m}" --history nights --out night || code=$?
     - faultline-nights trim night 90 || true # GitLab refuses more than 100 MB by default

@@ -8,6 +8,7 @@ namespace faultline::cli {
 int doctor_command(const Settings& settings, Console& console);
 int doctor_system(const Settings& settings, Console& console);
 int init_command(const Settings& settings, Console& console);
+int init_night(const Settings& settings, Console& console);
 int targets_command(const Settings& settings, Console& console);
 int reference_command(const Settings& settings, Console& console);
 

@@ -12,6 +12,7 @@
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "feature.hpp"
+#include "new_files.hpp"
 #include "suite_hint.hpp"
 
 namespace faultline::cli {
@@ -130,9 +131,27 @@ Result<systems::ModelStarter> program_starter(const Settings& settings) {
   return systems::model_starter(settings.text("model"));
 }
 
+// The commands that work on the files as they are. The suite is among them only if the status shows a Raft.
+std::string commands_after_init(const fs::path& folder, const Example* example, const std::string& model_option) {
+  const std::string option = "--system " + shell_word((folder / "system.toml").string());
+  std::string text;
+  if (example != nullptr) text = fmt::format("  (cd {} && {})\n", shell_word(folder.string()), example->build);
+  text += fmt::format("  {0} doctor {1}\n  {0} run {1}{2}\n", called_as(), option, model_option);
+  if (!model_option.empty()) return text;
+  const auto system = systems::read_description(folder / "system.toml");
+  if (system && system.value().node.shows_role() && system.value().node.shows_term())
+    text += suite_hint(system.value(), option, false);
+  return text;
+}
+
 }  // namespace
 
 int init_command(const Settings& settings, Console& console) {
+  if (settings.given("ci")) return init_night(settings, console);
+  for (const char* name : option_names("system", "target", "binary", "endpoints", "nemesis", "build", "package")) {
+    if (settings.given(name))
+      return fail(Error::bad_input(fmt::format("--{} requires --ci", name), "add --ci github or --ci gitlab"), console);
+  }
   const bool is_copy = copies_shipped_system(settings);
   const fs::path folder = !settings.arguments().empty() ? settings.arguments()[0]
                           : is_copy                     ? settings.text("from")
@@ -159,33 +178,18 @@ int init_command(const Settings& settings, Console& console) {
     const std::string path = (folder / starter.file).string();
     model_option = " --model-program " + shell_word(starter.command + " " + shell_word(path));
   }
-  std::error_code ignored;  // writing tells
-  std::vector<std::string> paths;
-  for (const auto& file : files) {
-    paths.push_back(folder / file.first);
-    if (fs::exists(fs::symlink_status(paths.back(), ignored)))
-      return fail(
-          Error::bad_input(paths.back() + " exists; nothing was written", "choose another name, or move it away"),
-          console);
-  }
-  for (const auto& [name, text] : files) {
-    fs::create_directories((folder / name).parent_path(), ignored);
-    if (auto written = write_file(folder / name, text); !written) return fail(written.error(), console);
-  }
+  const auto paths = write_new_files(folder, files);
+  if (!paths) return fail(paths.error(), console);
   auto guesses = guesses_about(services.value(), settings.given("nodes-of"));
   if (!grpc.value().guess.empty()) guesses.push_back(grpc.value().guess);
   const Example* example = is_copy ? example_named(settings.text("from")) : nullptr;
-  const std::string build =
-      example == nullptr ? "" : fmt::format("\n  (cd {} && {})", shell_word(place.string()), example->build);
   for (const std::string& guess : guesses) console.note(guess);
-  const std::string file = shell_word((folder / "system.toml").string());
-  const auto system = systems::read_description(folder / "system.toml");
-  const std::string hint = system && !settings.given("model") ? suite_hint(system.value(), "--system " + file) : "";
   console.result(console.json()
-                     ? nlohmann::ordered_json{{"schema", 1}, {"files", paths}, {"guesses", guesses}}.dump(2) + "\n"
-                     : fmt::format("Wrote {0}.{3}\n  {1} doctor --system {2}\n  {1} run --system {2}{4}\n{5}",
-                                   join(paths, ", "), called_as(), file,
-                                   is_copy ? build : " The places to change are marked FILL IN.", model_option, hint));
+                     ? nlohmann::ordered_json{{"schema", 1}, {"files", paths.value()}, {"guesses", guesses}}.dump(2) +
+                           "\n"
+                     : fmt::format("Wrote {}.{}\n{}", join(paths.value(), ", "),
+                                   is_copy ? "" : " The places to change are marked FILL IN.",
+                                   commands_after_init(folder, example, model_option)));
   return 0;
 }
 

@@ -39,6 +39,9 @@ void locate_descriptions(const std::string& campaign_file, campaign::Options& op
   for (auto& [name, text] : options) {
     if (name == "system" || name == "compose" || (name == "actions-file" && text.ends_with(".toml")))
       text = beside(campaign_file, text);
+    // A bare name is looked up in PATH. Released campaigns may have a path that starts at the working directory.
+    if (name == "binary" && text.find('/') != std::string::npos && ::access(text.c_str(), X_OK) != 0)
+      text = beside(campaign_file, text);
   }
 }
 

@@ -44,8 +44,8 @@ class Starters(AsAUser):
         command = r"test it rule by rule: \S*faultline suite --system "
         self.expect('faultline init raft --from etcd-raft', 0, command + 'raft/system.toml$')
         lacking = r'add `role` and `term` to \[node\] status, then ' + command + "'my kv/system.toml'$"
-        # Only a run shows that the messages do not tell the roles.
-        self.expect('faultline init "my kv"', 0, f"Raft, {command}'my kv/system.toml'$")
+        # No test of the suite applies to the template.
+        self.expect('faultline init "my kv"', 0, "faultline run --system 'my kv/system.toml'$")
         self.expect(DOCTOR + '--nodes 1', 0, lacking)
         self.write('s.toml', 'parameters.size = 1\n' + DESCRIPTION.replace('KEYS', STATUS))
         self.expect('faultline doctor --system s.toml --nodes 1 --set size=2', 0, f'Raft, {command}s.toml --set size=2$')

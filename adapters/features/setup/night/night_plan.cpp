@@ -1,0 +1,164 @@
+#include "night_plan.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <fstream>
+
+#include "adapters/platform/spelling.hpp"
+#include "package_source.hpp"
+
+namespace faultline::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+bool is_present(const fs::path& path) {
+  std::error_code ignored;
+  return fs::exists(path, ignored);
+}
+
+// The last part may be a link, which the job's checkout has as well.
+fs::path resolved(const fs::path& path) {
+  std::error_code ignored;
+  const fs::path whole = fs::absolute(path, ignored).lexically_normal();
+  return fs::weakly_canonical(whole.parent_path(), ignored) / whole.filename();
+}
+
+std::optional<fs::path> repository_of(fs::path directory) {
+  while (!is_present(directory / ".git")) {
+    if (!directory.has_relative_path()) return std::nullopt;
+    directory = directory.parent_path();
+  }
+  return directory;
+}
+
+// Relative if the file is in the repository.
+fs::path path_in(const fs::path& root, const fs::path& file) {
+  const fs::path relative = file.lexically_relative(root);
+  return *relative.begin() == ".." ? file : relative;
+}
+
+// Whether a checkout is unlikely to have the file: it is missing, a native program or a Java archive.
+bool needs_build(const fs::path& file) {
+  std::string magic(4, ' ');
+  std::ifstream(file).read(magic.data(), std::ssize(magic));
+  return !is_present(file) || magic == "\177ELF" || magic == "PK\3\4";
+}
+
+Result<void> check_options(const Settings& settings) {
+  for (const char* name :
+       option_names("client", "from", "bare", "proto", "model", "properties", "decoder", "nodes-of")) {
+    if (settings.given(name))
+      return Error::bad_input(fmt::format("--{} cannot be used with --ci", name),
+                              "write the description first, without --ci");
+  }
+  if (settings.given("system") && (settings.given("target") || settings.given("binary")))
+    return Error::bad_input("--system cannot be used with --target or --binary", "the description names its server");
+  if (settings.given("binary") && settings.given("endpoints"))
+    return Error::bad_input("--binary cannot be used with --endpoints", "a running cluster has its own program");
+  if (settings.given("nemesis") && !settings.given("endpoints"))
+    return Error::bad_input("--nemesis requires --endpoints", "remove it; a hunt chooses its own faults");
+  for (const std::string& url : settings.list("endpoints")) {
+    if (url.find('@') != std::string::npos)
+      return Error::bad_input("--endpoints has a user name, which would be committed",
+                              "give the job ETCDCTL_USER and ETCDCTL_PASSWORD as secrets");
+  }
+  return {};
+}
+
+// `built` is a file of the system that the job has to build, if there is one.
+Result<std::string> build_command(const Settings& settings, const NightPlan& plan,
+                                  const std::optional<fs::path>& built) {
+  const bool is_github = settings.text("ci") == "github";
+  if (!settings.text("build").empty()) return settings.text("build");
+  if (built) {
+    const fs::path path = path_in(plan.root, *built);
+    if (path.is_relative() && is_present(plan.root / "Makefile"))
+      return std::string(is_github ? "make" : "apt-get install -y --no-remove build-essential && make");
+    return Error::bad_input("the job needs a command that builds or fetches " + path.string(),
+                            "add --build COMMAND, or --build true if the runner has that file");
+  }
+  const bool needs_etcd = plan.night.description.empty() && plan.night.endpoints.empty();
+  if (!needs_etcd) return std::string("true");
+  return std::string(is_github ? "sudo apt-get update && sudo apt-get install -y --no-remove etcd-server"
+                               : "apt-get install -y --no-remove etcd-server");
+}
+
+// Returns a file of the system that the job has to build, if there is one.
+Result<std::optional<fs::path>> add_description(const fs::path& file, NightPlan& plan) {
+  const auto read = systems::read_description(file);
+  if (!read) return read.error();
+  const systems::NodeDescription& node = read.value().node;
+  Night& night = plan.night;
+  night.name = read.value().name;
+  // A campaign's name has only these characters.
+  std::ranges::replace_if(night.name, [](unsigned char c) { return std::isalnum(c) == 0 && c != '_'; }, '-');
+  night.description = path_in(plan.root, file);
+  if (night.description.starts_with('/'))
+    return Error::bad_input(file.string() + " is outside " + plan.root.string(), "move it into the repository");
+  if (!night.endpoints.empty()) {
+    night.lists_members = night.lists_members && node.status && !node.status->addresses.empty();
+    return std::optional<fs::path>();
+  }
+  night.has_suite = !node.versions.empty() && !node.is_leaderless && node.shows_role() && node.shows_term();
+  if (!node.versions.empty()) {
+    const fs::path program = node.versions.front().front();
+    const bool is_own = program.is_absolute() && path_in(plan.root, resolved(program)).is_relative();
+    if (is_own && needs_build(program)) return std::optional(resolved(program));
+  }
+  const auto built = std::ranges::find_if(read.value().own_files, needs_build);
+  return built == read.value().own_files.end() ? std::nullopt : std::optional(resolved(*built));
+}
+
+std::optional<fs::path> description_named(const Settings& settings, const fs::path& directory) {
+  const bool names_etcd = settings.given("target") || settings.given("binary");
+  const fs::path named = settings.given("system") ? fs::path(settings.text("system")) : directory;
+  if (!names_etcd && is_present(named / "system.toml")) return resolved(named / "system.toml");
+  if (settings.given("system")) return resolved(named);
+  return std::nullopt;
+}
+
+}  // namespace
+
+Result<NightPlan> plan_night(const Settings& settings) {
+  if (auto checked = check_options(settings); !checked) return checked.error();
+  const bool names_directory = !settings.arguments().empty();
+  const fs::path directory = resolved(fs::path(names_directory ? settings.arguments()[0] : ".") / "file").parent_path();
+  const auto description = description_named(settings, directory);
+  if (!description && !settings.given("target") && !settings.given("binary") && !settings.given("endpoints"))
+    return Error::bad_input("--ci needs a system to test", "add --system DIRECTORY, --target etcd or --endpoints URL");
+  const auto package = package_for(settings.text("package"), source_of_this_build(), settings.text("ci") == "github");
+  if (!package) return package.error();
+
+  const bool is_system_directory = description && description->parent_path() == directory;
+  NightPlan plan{
+      .root = names_directory && !is_system_directory ? directory : repository_of(directory).value_or(directory),
+      .night = {.package = package.value(),
+                .endpoints = settings.list("endpoints"),
+                .faults = settings.list("nemesis"),
+                .lists_members = settings.list("endpoints").size() == 1}};
+  std::erase(plan.night.faults, "none");
+  std::optional<fs::path> built;
+  if (description) {
+    auto added = add_description(*description, plan);
+    if (!added) return added.error();
+    built = added.value();
+  } else if (settings.given("binary")) {
+    built = resolved(settings.text("binary"));
+    plan.night.binary = path_in(plan.root, *built);
+  }
+  auto build = build_command(settings, plan, built);
+  if (!build) return build.error();
+  plan.night.build = build.value();
+
+  if (is_private_source(package.value()))
+    plan.warnings.emplace_back(
+        "A hosted runner cannot read that repository. Put a URL that needs no login into PACKAGE.");
+  if (const auto top = repository_of(plan.root); top != plan.root)
+    plan.warnings.push_back(fmt::format("{} is not the top of a git repository, where CI looks for these files.",
+                                        path_from_here(plan.root)));
+  return plan;
+}
+
+}  // namespace faultline::cli
