@@ -16,6 +16,8 @@
 #include <deque>
 #include <optional>
 
+#include <faultline/raft/little_endian.hpp>
+
 namespace faultline::raft::daemon {
 namespace asio = boost::asio;
 using asio::ip::tcp;
@@ -28,18 +30,6 @@ constexpr std::size_t greeting_bytes = 32;
 constexpr std::size_t frame_bytes_max = 64U << 20U;
 constexpr std::size_t peer_read_bytes = 256U << 10U;
 constexpr auto reconnect_pause = std::chrono::milliseconds(50);
-
-void put(std::string& out, std::uint64_t number, unsigned bytes) {
-  for (unsigned i = 0; i < bytes; ++i) out.push_back(static_cast<char>(number >> (8 * i)));
-}
-
-std::uint64_t get(std::string_view bytes) {
-  std::uint64_t number = 0;
-  for (std::size_t i = 0; i < bytes.size(); ++i) {
-    number |= static_cast<std::uint64_t>(static_cast<unsigned char>(bytes[i])) << (8 * i);
-  }
-  return number;
-}
 
 std::optional<tcp::endpoint> endpoint_of(const HostPort& address) {
   error_code error;
@@ -81,7 +71,7 @@ class Peers::Link : public std::enable_shared_from_this<Link> {
 
   void send(const std::string& frame) {
     if (queued_ + frame.size() > shared_->options.queue_bytes_max) return;
-    put(waiting_, frame.size(), 4);
+    append_little(waiting_, static_cast<std::uint32_t>(frame.size()));
     waiting_ += frame;
     queued_ += frame.size() + 4;
     if (state_ == State::idle) connect();
@@ -119,9 +109,9 @@ class Peers::Link : public std::enable_shared_from_this<Link> {
     tune(socket_, shared_->options.stall_limit);
     state_ = State::open;
     std::string greeting(magic);
-    put(greeting, shared_->options.cluster, 8);
-    put(greeting, shared_->options.self.value, 8);
-    put(greeting, node_.value, 8);
+    append_little(greeting, shared_->options.cluster);
+    append_little(greeting, shared_->options.self.value);
+    append_little(greeting, node_.value);
     waiting_.insert(0, greeting);
     write();
     watch_for_end();
@@ -205,9 +195,9 @@ class Peers::Guest : public std::enable_shared_from_this<Guest> {
  private:
   void welcome() {
     const std::string_view bytes(greeting_.data(), greeting_.size());
-    const std::uint64_t cluster = get(bytes.substr(8, 8));
-    from_ = {get(bytes.substr(16, 8))};
-    const NodeId to{get(bytes.substr(24, 8))};
+    const std::uint64_t cluster = load_little<std::uint64_t>(bytes.data() + 8);
+    from_ = {load_little<std::uint64_t>(bytes.data() + 16)};
+    const NodeId to{load_little<std::uint64_t>(bytes.data() + 24)};
     if (!bytes.starts_with(magic) || cluster != shared_->options.cluster || to != shared_->options.self) {
       shared_->options.event(
           fmt::format("a peer was refused: it belongs to another cluster, or expects another node ({})", to.value));
@@ -234,7 +224,7 @@ class Peers::Guest : public std::enable_shared_from_this<Guest> {
     std::size_t at = 0;
     wanted_ = 0;
     while (buffer_.size() - at >= 4) {
-      const std::size_t length = get(std::string_view(buffer_).substr(at, 4));
+      const std::size_t length = load_little<std::uint32_t>(buffer_.data() + at);
       if (length > frame_bytes_max) {
         shared_->options.event(fmt::format("node {} sent a frame of {} bytes: refused", from_.value, length));
         close();

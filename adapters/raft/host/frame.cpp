@@ -12,37 +12,30 @@ namespace {
 
 constexpr std::uint8_t frame_version = 2;
 constexpr std::size_t checksum_bytes = 4;
+// In the order of the alternatives of Frame::word.
 enum class Kind : std::uint8_t { message = 1, forward, refused, lease_question, lease_report, introduction };
 
 // The head is laid down at once; what follows it depends on the kind.
 class Writer {
  public:
-  Writer(Kind kind, const Frame& frame, std::size_t about, std::string room) : bytes_(std::move(room)) {
+  Writer(const Frame& frame, std::size_t about, std::string room) : bytes_(std::move(room)) {
     bytes_.clear();
     bytes_.reserve(about);
     std::array<char, 18> head;
     head[0] = static_cast<char>(frame_version);
-    head[1] = static_cast<char>(kind);
+    head[1] = static_cast<char>(frame.word.index() + 1);
     store_little(head.data() + 2, frame.from.value);
     store_little(head.data() + 10, frame.to.value);
     bytes_.append(head.data(), head.size());
   }
-  Writer& u8(std::uint8_t number) {
-    bytes_.push_back(static_cast<char>(number));
-    return *this;
+  void write(const Message& message) { encode_onto(bytes_, message); }
+  template <class T>
+  void write(const T& word) {
+    list_fields(*this, const_cast<T&>(word));  // NOLINT(cppcoreguidelines-pro-type-const-cast): It only reads them.
   }
-  Writer& u64(std::uint64_t number) {
-    append_little(bytes_, number);
-    return *this;
-  }
-  Writer& message(const Message& message) {
-    encode_onto(bytes_, message);
-    return *this;
-  }
-  Writer& rest(std::string_view bytes) {
-    bytes_.append(bytes);
-    return *this;
-  }
+  void u64(auto... numbers) { (append_little(bytes_, static_cast<std::uint64_t>(numbers)), ...); }
+  void u8(auto value, auto /*most*/) { bytes_.push_back(static_cast<char>(value)); }
+  void rest(std::string_view bytes) { bytes_.append(bytes); }
   std::string take() {
     append_little(bytes_, crc32c(bytes_));
     return std::move(bytes_);
@@ -65,13 +58,18 @@ class Reader {
     at_ += sizeof(T);
     return load_little<T>(bytes_.data() + at_ - sizeof(T));
   }
-  std::uint64_t u64() { return number<std::uint64_t>(); }
-  // Of an enumeration or a flag whose greatest value is `most`.
-  std::uint8_t u8(std::uint8_t most) {
-    const auto value = number<std::uint8_t>();
-    if (value > most) bad_ = true;
-    return value;
+  template <class... Numbers>
+  void u64(Numbers&... numbers) {
+    ((numbers = static_cast<Numbers>(number<std::uint64_t>())), ...);
   }
+  // Of an enumeration or a flag whose greatest value is `most`.
+  template <class T>
+  void u8(T& value, T most) {
+    const auto byte = number<std::uint8_t>();
+    if (byte > static_cast<std::uint8_t>(most)) bad_ = true;
+    value = static_cast<T>(byte);
+  }
+  void rest(std::string& bytes) { bytes = rest(); }
   std::string_view rest() { return bytes_.substr(std::exchange(at_, bytes_.size())); }
   [[nodiscard]] bool done() const { return !bad_ && at_ == bytes_.size(); }
   [[nodiscard]] std::size_t at() const { return at_; }
@@ -81,6 +79,26 @@ class Reader {
   std::size_t at_ = 0;
   bool bad_ = false;
 };
+
+// Each word lists its fields once, in the order of the wire, for a Writer and for a Reader.
+void list_fields(auto& io, Forward& forward) {
+  io.u64(forward.term.value, forward.boot, forward.sequence);
+  io.rest(forward.entry);
+}
+
+void list_fields(auto& io, Refused& refused) {
+  io.u64(refused.boot, refused.sequence);
+  io.u8(refused.outcome, Outcome::unchanged);
+}
+
+void list_fields(auto& io, LeaseReport& report) {
+  io.u64(report.boot, report.request);
+  io.u8(report.leads, true);
+  io.u64(report.remaining, report.applied.value);
+}
+
+void list_fields(auto& io, LeaseQuestion& question) { io.u64(question.boot, question.request, question.id); }
+void list_fields(auto& io, Introduction& introduction) { io.rest(introduction.address); }
 
 // So that the bytes of a frame are allocated once.
 std::size_t about_bytes(const Frame& frame) {
@@ -98,42 +116,9 @@ std::size_t about_bytes(const Frame& frame) {
 }  // namespace
 
 std::string encode(const Frame& frame, std::string room) {
-  const auto begin = [&](Kind kind) { return Writer(kind, frame, about_bytes(frame), std::move(room)); };
-  if (const auto* message = std::get_if<Message>(&frame.word)) {
-    return begin(Kind::message).message(*message).take();
-  }
-  if (const auto* forward = std::get_if<Forward>(&frame.word)) {
-    return begin(Kind::forward)
-        .u64(forward->term.value)
-        .u64(forward->boot)
-        .u64(forward->sequence)
-        .rest(forward->entry)
-        .take();
-  }
-  if (const auto* refused = std::get_if<Refused>(&frame.word)) {
-    return begin(Kind::refused)
-        .u64(refused->boot)
-        .u64(refused->sequence)
-        .u8(static_cast<std::uint8_t>(refused->outcome))
-        .take();
-  }
-  if (const auto* question = std::get_if<LeaseQuestion>(&frame.word)) {
-    return begin(Kind::lease_question)
-        .u64(question->boot)
-        .u64(question->request)
-        .u64(static_cast<std::uint64_t>(question->id))
-        .take();
-  }
-  if (const auto* introduction = std::get_if<Introduction>(&frame.word))
-    return begin(Kind::introduction).rest(introduction->address).take();
-  const auto& report = std::get<LeaseReport>(frame.word);
-  return begin(Kind::lease_report)
-      .u64(report.boot)
-      .u64(report.request)
-      .u8(report.leads ? 1 : 0)
-      .u64(static_cast<std::uint64_t>(report.remaining))
-      .u64(report.applied.value)
-      .take();
+  Writer writer(frame, about_bytes(frame), std::move(room));
+  std::visit([&](const auto& word) { writer.write(word); }, frame.word);
+  return writer.take();
 }
 
 Result<void> decode_frame(std::string_view bytes, Frame& frame) {
@@ -147,44 +132,18 @@ Result<void> decode_frame(std::string_view bytes, Frame& frame) {
     return Error::bad_input("the frame was corrupted in transit: its checksum is wrong");
   }
   const auto kind = reader.number<std::uint8_t>();
-  frame.from = {reader.u64()};
-  frame.to = {reader.u64()};
+  reader.u64(frame.from.value, frame.to.value);
   switch (static_cast<Kind>(kind)) {
     case Kind::message: {
       auto decoded = decode_message(reader.rest(), frame.word.emplace<Message>());
       if (!decoded) return decoded.error();
       break;
     }
-    case Kind::forward: {
-      Forward forward;
-      forward.term = {reader.u64()};
-      forward.boot = reader.u64();
-      forward.sequence = reader.u64();
-      forward.entry = reader.rest();
-      frame.word = std::move(forward);
-      break;
-    }
-    case Kind::refused: {
-      Refused refused{.boot = reader.u64(), .sequence = reader.u64()};
-      refused.outcome = static_cast<Outcome>(reader.u8(static_cast<std::uint8_t>(Outcome::unchanged)));
-      frame.word = refused;
-      break;
-    }
-    case Kind::lease_question: {
-      LeaseQuestion question{.boot = reader.u64(), .request = reader.u64()};
-      question.id = static_cast<kv::LeaseId>(reader.u64());
-      frame.word = question;
-      break;
-    }
-    case Kind::lease_report: {
-      LeaseReport report{.boot = reader.u64(), .request = reader.u64()};
-      report.leads = reader.u8(1) != 0;
-      report.remaining = static_cast<std::int64_t>(reader.u64());
-      report.applied = {reader.u64()};
-      frame.word = report;
-      break;
-    }
-    case Kind::introduction: frame.word = Introduction{std::string(reader.rest())}; break;
+    case Kind::forward: list_fields(reader, frame.word.emplace<Forward>()); break;
+    case Kind::refused: list_fields(reader, frame.word.emplace<Refused>()); break;
+    case Kind::lease_question: list_fields(reader, frame.word.emplace<LeaseQuestion>()); break;
+    case Kind::lease_report: list_fields(reader, frame.word.emplace<LeaseReport>()); break;
+    case Kind::introduction: list_fields(reader, frame.word.emplace<Introduction>()); break;
     default: return Error::bad_input(fmt::format("unknown kind of frame {}", kind));
   }
   if (!reader.done())
