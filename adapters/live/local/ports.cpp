@@ -29,6 +29,12 @@ Descriptor socket_for(const Endpoint& endpoint, int (*use)(int, const sockaddr*,
 
 }  // namespace
 
+sockaddr_in socket_address(const std::string& host, std::uint16_t port) {
+  sockaddr_in address{.sin_family = AF_INET, .sin_port = htons(port)};
+  ::inet_pton(AF_INET, host.c_str(), &address.sin_addr);
+  return address;
+}
+
 Descriptor listen_at(const Endpoint& endpoint) {
   Descriptor socket = socket_for(endpoint, ::bind);
   return socket && ::listen(socket.get(), SOMAXCONN) == 0 ? std::move(socket) : Descriptor();

@@ -1,6 +1,7 @@
 // TCP ports of IPv4 and IPv6, in the network namespace of the calling thread. Hosts are numeric.
 #pragma once
 
+#include <netinet/in.h>
 #include <sys/types.h>
 #include <string>
 #include <vector>
@@ -11,6 +12,8 @@
 
 namespace faultline::live {
 
+// REQUIRES: the host is of IPv4.
+sockaddr_in socket_address(const std::string& host, std::uint16_t port);
 // None, with errno set, if no server could listen there.
 Descriptor listen_at(const Endpoint& endpoint);
 // A socket that does not block. None, with errno set, if no connection is accepted within the limit.

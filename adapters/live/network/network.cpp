@@ -16,6 +16,7 @@
 #include "namespace_network.hpp"
 #include "network/packets/packet_netem.hpp"
 #include "network/proxy/proxy_network.hpp"
+#include "sounding.hpp"
 #include "traffic_counters.hpp"
 
 namespace faultline::live {
@@ -100,6 +101,28 @@ void add_counters(NetworkCounters& counters, const TrafficCounters& traffic) {
   counters["corrupted_packets"] = traffic.corrupted;
   counters["throttled_packets"] = traffic.throttled;
   counters["throttled_bytes"] = traffic.throttled_bytes;
+}
+
+std::size_t Network::index_of(const NodeName& node) const {
+  const auto found = std::ranges::find(nodes(), node);
+  FL_ASSERT(found != nodes().end());
+  return static_cast<std::size_t>(found - nodes().begin());
+}
+
+Result<std::int64_t> Network::probe_healed(std::set<std::pair<std::size_t, std::size_t>>& links, Duration baseline,
+                                           Duration limit) {
+  const Instant until = steady_now() + limit;
+  for (const auto& [from, to] : links) {
+    std::string wrong;
+    do {
+      constexpr std::int64_t train = 100;
+      auto sounding = sound(nodes()[from], nodes()[to], train, Duration::zero(), sounding_limit);
+      if (!sounding) return sounding.error();
+      wrong = unlike_clear(sounding.value(), baseline);
+    } while (!wrong.empty() && steady_now() < until);
+    if (!wrong.empty()) return Error::environment(nodes()[from] + "->" + nodes()[to] + " was not restored: " + wrong);
+  }
+  return std::ssize(std::exchange(links, {}));
 }
 
 Result<void> Network::can_watch_frames() const {

@@ -1,6 +1,8 @@
 #include "sounding.hpp"
 
+#include <poll.h>
 #include <sys/random.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <cstring>
@@ -77,6 +79,23 @@ Sounding sound(const SoundingSpec& plan, const std::function<void(std::string_vi
     if (sent == plan.count && train.complete() && settled == Instant::max()) settled = steady_now() + plan.settle;
   }
   return train.result();
+}
+
+Sounding sound_by_datagrams(const SoundingSpec& plan, int out, const sockaddr_in& to, int in) {
+  const auto send = [&](std::string_view probe) {
+    ::sendto(out, probe.data(), probe.size(), 0, reinterpret_cast<const sockaddr*>(&to), sizeof to);
+  };
+  const auto receive = [&](Duration wait) -> std::optional<std::string> {
+    pollfd watched{in, POLLIN, 0};
+    const auto ms = std::chrono::ceil<std::chrono::milliseconds>(wait).count();
+    if (::poll(&watched, 1, static_cast<int>(ms)) <= 0) return std::nullopt;
+    std::string probe(probe_bytes + 1, '\0');
+    const auto n = ::recv(in, probe.data(), probe.size(), 0);
+    if (n < 0) return std::nullopt;
+    probe.resize(static_cast<std::size_t>(n));
+    return probe;
+  };
+  return sound(plan, send, receive);
 }
 
 std::string unlike_clear(const Sounding& sounding, Duration before) {

@@ -1,6 +1,8 @@
 // Sounding: trains of numbered probes, sent at a steady pace over whatever carries them, and what became of them.
 #pragma once
 
+#include <netinet/in.h>
+
 #include <array>
 #include <cstdint>
 #include <functional>
@@ -46,6 +48,8 @@ struct SoundingSpec {
 // `send` hands one probe to the network; `receive` waits at most so long for one and returns nothing if none came.
 Sounding sound(const SoundingSpec& plan, const std::function<void(std::string_view)>& send,
                const std::function<std::optional<std::string>(Duration)>& receive);
+// The same over UDP: the probes leave the socket `out` for `to`, and are awaited at the socket `in`.
+Sounding sound_by_datagrams(const SoundingSpec& plan, int out, const sockaddr_in& to, int in);
 
 // Whether the train fared as on a link without faults: all arrived, once, in order, intact, and about as soon as `before`, the baseline.
 // Says what is wrong; empty: nothing.

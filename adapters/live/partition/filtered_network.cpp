@@ -10,6 +10,7 @@
 
 #include "cut_probe.hpp"
 #include "history/base/descriptor.hpp"
+#include "local/ports.hpp"
 #include "local/spawn.hpp"
 #include "network/sounding.hpp"
 #include "network/traffic_counters.hpp"
@@ -18,14 +19,6 @@ namespace faultline::live {
 namespace {
 
 using Clock = std::chrono::steady_clock;
-
-sockaddr_in socket_address(const std::string& host, std::uint16_t port) {
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  ::inet_pton(AF_INET, host.c_str(), &address.sin_addr);
-  return address;
-}
 
 // Where nonces are sent from and to: a datagram needs one direction only, so each pair is tested for itself.
 struct Mailbox {
@@ -142,7 +135,7 @@ Result<void> FilteredNetwork::take_baseline() {
   if (!probed) return probed.error();
   if (!options_.needs.packets || options_.nodes.size() < 2) return {};
   constexpr std::int64_t few = 20;
-  auto first = sound(0, 1, few, Duration::zero(), sounding_limit);
+  auto first = sound(options_.nodes[0], options_.nodes[1], few, Duration::zero(), sounding_limit);
   if (!first) return first.error();
   baseline_ = first.value().median;
   return {};
@@ -152,12 +145,6 @@ std::string FilteredNetwork::filter_name() const {
   std::string name = "faultline_" + options_.run_id;
   std::replace(name.begin(), name.end(), '-', '_');
   return name;
-}
-
-std::size_t FilteredNetwork::index_of(const NodeName& node) const {
-  const auto found = std::find(options_.nodes.begin(), options_.nodes.end(), node);
-  FL_ASSERT(found != options_.nodes.end());
-  return static_cast<std::size_t>(found - options_.nodes.begin());
 }
 
 Result<void> FilteredNetwork::load_filters() {
@@ -269,52 +256,15 @@ Result<void> FilteredNetwork::shape(const Traffic& traffic) {
   return queue_->shape(queued);
 }
 
-Result<Sounding> FilteredNetwork::sound(std::size_t from, std::size_t to, std::int64_t count, Duration pace,
-                                        Duration limit) const {
-  auto source = open_mailbox(sites_[from].name_space, sites_[from].address);
-  if (!source) return source.error();
-  auto sink = open_mailbox(sites_[to].name_space, sites_[to].address);
-  if (!sink) return sink.error();
-  const auto send = [&](std::string_view probe) {
-    ::sendto(source.value().socket.get(), probe.data(), probe.size(), 0,
-             reinterpret_cast<const sockaddr*>(&sink.value().address), sizeof sink.value().address);
-  };
-  const auto receive = [&](Duration wait) -> std::optional<std::string> {
-    pollfd watched{sink.value().socket.get(), POLLIN, 0};
-    const auto ms = std::chrono::ceil<std::chrono::milliseconds>(wait).count();
-    if (::poll(&watched, 1, static_cast<int>(ms)) <= 0) return std::nullopt;
-    std::string probe(probe_bytes + 1, '\0');
-    const auto n = ::recv(watched.fd, probe.data(), probe.size(), 0);
-    if (n < 0) return std::nullopt;
-    probe.resize(static_cast<std::size_t>(n));
-    return probe;
-  };
-  return live::sound({.count = count, .pace = pace, .limit = limit}, send, receive);
-}
-
 Result<Sounding> FilteredNetwork::sound(const NodeName& from, const NodeName& to, std::int64_t count, Duration pace,
                                         Duration limit) {
-  return sound(index_of(from), index_of(to), count, pace, limit);
-}
-
-// How many links were sounded: those that were shaped since the last time.
-Result<std::int64_t> FilteredNetwork::probe_shaped(Duration limit) {
-  const auto until = Clock::now() + limit;
-  std::int64_t links = 0;
-  for (const auto& [from, to] : shaped_) {
-    std::string wrong;
-    do {
-      constexpr std::int64_t train = 100;
-      auto sounding = sound(from, to, train, Duration::zero(), sounding_limit);
-      if (!sounding) return sounding.error();
-      wrong = unlike_clear(sounding.value(), baseline_);
-    } while (!wrong.empty() && Clock::now() < until);
-    if (!wrong.empty())
-      return Error::environment(options_.nodes[from] + "->" + options_.nodes[to] + " was not restored: " + wrong);
-    ++links;
-  }
-  shaped_.clear();
-  return links;
+  const Site &here = sites_[index_of(from)], &there = sites_[index_of(to)];
+  auto source = open_mailbox(here.name_space, here.address);
+  if (!source) return source.error();
+  auto sink = open_mailbox(there.name_space, there.address);
+  if (!sink) return sink.error();
+  return sound_by_datagrams({.count = count, .pace = pace, .limit = limit}, source.value().socket.get(),
+                            sink.value().address, sink.value().socket.get());
 }
 
 // Nothing is left that shapes packets, or holds one.
@@ -341,7 +291,7 @@ Result<Value> FilteredNetwork::probe(Duration limit) {
   }
   const Pairs missing = unreached(boxes, limit);
   if (missing.empty()) {
-    const auto sounded = probe_shaped(limit);
+    const auto sounded = probe_healed(shaped_, baseline_, limit);
     if (!sounded) return sounded.error();
     return Value::map({{"reachable_pairs", static_cast<std::int64_t>(boxes.size() * (boxes.size() - 1))},
                        {"sounded_links", sounded.value()}});

@@ -45,7 +45,6 @@ class FilteredNetwork : public Network {
   Result<void> remove_rules();
   // Before any fault: that all reach each other, and how soon.
   Result<void> take_baseline();
-  [[nodiscard]] std::size_t index_of(const NodeName& node) const;
   [[nodiscard]] std::string describe_faults() const;
 
   const NetworkOptions options_;
@@ -61,8 +60,6 @@ class FilteredNetwork : public Network {
   };
   [[nodiscard]] std::string filter_name() const;
   Result<void> load_filters();
-  Result<Sounding> sound(std::size_t from, std::size_t to, std::int64_t count, Duration pace, Duration limit) const;
-  Result<std::int64_t> probe_shaped(Duration limit);
   Result<void> start_shaping();
   Result<void> probe_rules(Duration limit);
   [[nodiscard]] bool shapes_in_kernel() const;

@@ -12,6 +12,8 @@
 #include <fstream>
 #include <sstream>
 
+#include "adapters/live/local/ports.hpp"
+
 namespace faultline::live::remote {
 namespace {
 
@@ -21,14 +23,6 @@ constexpr int lowest = 10000;  // below, services are more likely
 constexpr int highest = 65535;
 constexpr int fewest = 16;  // of one worker: its connections, and those just closed, whose ports rest for a minute
 constexpr int most = 1000;
-
-sockaddr_in socket_address(const std::string& host, std::uint16_t port) {
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  ::inet_pton(AF_INET, host.c_str(), &address.sin_addr);
-  return address;
-}
 
 }  // namespace
 

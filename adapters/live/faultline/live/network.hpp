@@ -167,6 +167,14 @@ struct Network {
   virtual Result<void> tear_down() = 0;
   // One sentence for the report: what was chosen, and why.
   [[nodiscard]] virtual std::string describe() const = 0;
+
+ protected:
+  // Its position in nodes(). REQUIRES: it is one of them.
+  [[nodiscard]] std::size_t index_of(const NodeName& node) const;
+  // Sounds each link, given by positions, until a train fares as before any fault. Returns how many links there were,
+  // and forgets them.
+  Result<std::int64_t> probe_healed(std::set<std::pair<std::size_t, std::size_t>>& links, Duration baseline,
+                                    Duration limit);
 };
 
 enum class NetworkKind { automatic, namespaces, proxy };

@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <thread>
 
+#include "local/ports.hpp"
 #include "network/sounding.hpp"
 #include "network/traffic_counters.hpp"
 #include "partition/cut_probe.hpp"
@@ -20,19 +21,11 @@ namespace {
 constexpr const char* loopback = "127.0.0.1";
 using Clock = std::chrono::steady_clock;
 
-sockaddr_in loopback_address(std::uint16_t port) {
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  return address;
-}
-
 // A TCP socket bound to a free port of the loopback interface.
 Result<std::pair<Descriptor, std::uint16_t>> bound_socket(int flags) {
   Descriptor socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | flags, 0));
   const int on = 1;
-  sockaddr_in address = loopback_address(0);
+  sockaddr_in address = socket_address(loopback, 0);
   socklen_t size = sizeof address;
   auto* generic = reinterpret_cast<sockaddr*>(&address);
   if (!socket || ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
@@ -109,16 +102,10 @@ Result<void> ProxyNetwork::set_up() {
   advertised_ = std::move(advertised).value();
   if (!options_.needs.packets || options_.nodes.size() < 2) return {};
   constexpr std::int64_t few = 20;
-  auto first = sound(0, 1, few, Duration::zero(), sounding_limit);
+  auto first = sound(options_.nodes[0], options_.nodes[1], few, Duration::zero(), sounding_limit);
   if (!first) return first.error();
   baseline_ = first.value().median;
   return {};
-}
-
-std::size_t ProxyNetwork::index_of(const NodeName& node) const {
-  const auto found = std::find(options_.nodes.begin(), options_.nodes.end(), node);
-  FL_ASSERT(found != options_.nodes.end());
-  return static_cast<std::size_t>(found - options_.nodes.begin());
 }
 
 NodeAddresses ProxyNetwork::addresses(const NodeName& node) const {
@@ -222,7 +209,7 @@ Result<ProxyNetwork::Line> ProxyNetwork::dial_line(std::size_t from, std::size_t
   if (!source) return source.error();
   if (auto told = proxy_->expect_probe(source.value().second, from, sink.value().second); !told) return told.error();
   Line line{.source = std::move(source.value().first), .sink = std::move(sink.value().first)};
-  const sockaddr_in listener = loopback_address(advertised_[to]);
+  const sockaddr_in listener = socket_address(loopback, advertised_[to]);
   if (::connect(line.source.get(), reinterpret_cast<const sockaddr*>(&listener), sizeof listener) != 0)
     return Error::environment("cannot connect to the fault proxy: " + errno_text(errno));
   return line;
@@ -282,37 +269,12 @@ Result<void> ProxyNetwork::probe_pair(std::size_t from, std::size_t to, Duration
   return {};
 }
 
-Result<Sounding> ProxyNetwork::sound(std::size_t from, std::size_t to, std::int64_t count, Duration pace,
-                                     Duration limit) {
-  auto line = connect_line(from, to, limit);
-  if (!line) return line.error();
-  return sound_over(line.value().source.get(), line.value().sink.get(), count, pace, limit);
-}
-
 Result<Sounding> ProxyNetwork::sound(const NodeName& from, const NodeName& to, std::int64_t count, Duration pace,
                                      Duration limit) {
   if (!proxy_) return Error::environment("the network is not set up");
-  return sound(index_of(from), index_of(to), count, pace, limit);
-}
-
-// How many links were sounded: those that were shaped since the last time.
-Result<std::int64_t> ProxyNetwork::probe_shaped(Duration limit) {
-  const auto until = Clock::now() + limit;
-  std::int64_t links = 0;
-  for (const auto& [from, to] : shaped_) {
-    std::string wrong;
-    do {
-      constexpr std::int64_t train = 100;
-      auto sounding = sound(from, to, train, Duration::zero(), sounding_limit);
-      if (!sounding) return sounding.error();
-      wrong = unlike_clear(sounding.value(), baseline_);
-    } while (!wrong.empty() && Clock::now() < until);
-    if (!wrong.empty())
-      return Error::environment(options_.nodes[from] + "->" + options_.nodes[to] + " was not restored: " + wrong);
-    ++links;
-  }
-  shaped_.clear();
-  return links;
+  auto line = connect_line(index_of(from), index_of(to), limit);
+  if (!line) return line.error();
+  return sound_over(line.value().source.get(), line.value().sink.get(), count, pace, limit);
 }
 
 Result<Value> ProxyNetwork::probe(Duration limit) {
@@ -326,7 +288,7 @@ Result<Value> ProxyNetwork::probe(Duration limit) {
       ++pairs;
     }
   }
-  const auto sounded = probe_shaped(limit);
+  const auto sounded = probe_healed(shaped_, baseline_, limit);
   if (!sounded) return sounded.error();
   auto counts = proxy_->counters();
   if (!counts) return counts.error();

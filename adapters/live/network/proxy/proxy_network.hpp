@@ -53,7 +53,6 @@ class ProxyNetwork final : public Network {
     std::uint16_t number = 0;
   };
   static Result<Port> reserve_port();
-  [[nodiscard]] std::size_t index_of(const NodeName& node) const;
   [[nodiscard]] Proxy::Pairs gates_of(const Grudge& grudge) const;
   // A connection of ours that the proxy takes for one from a node to another: both its ends.
   struct Line {
@@ -64,8 +63,6 @@ class ProxyNetwork final : public Network {
   Result<Line> dial_line(std::size_t from, std::size_t to);
   Result<Line> connect_line(std::size_t from, std::size_t to, Duration limit);
   Result<void> probe_pair(std::size_t from, std::size_t to, Duration limit);
-  Result<Sounding> sound(std::size_t from, std::size_t to, std::int64_t count, Duration pace, Duration limit);
-  Result<std::int64_t> probe_shaped(Duration limit);
 
   NetworkOptions options_;
   std::string reason_;

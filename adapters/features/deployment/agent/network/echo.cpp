@@ -86,30 +86,14 @@ Result<Sounding> sound_echo(const std::string& address, const std::string& echo,
                             Duration limit) {
   const auto colon = echo.rfind(':');
   const auto host = address_of(echo.substr(0, colon));
-  sockaddr_in there{};
-  there.sin_family = AF_INET;
   std::uint16_t port = 0;
   if (colon != std::string::npos) std::from_chars(echo.data() + colon + 1, echo.data() + echo.size(), port);
   if (!host || port == 0) return Error::bad_input("no probe responder listens at " + echo);
-  there.sin_addr = *host;
-  there.sin_port = htons(port);
+  const sockaddr_in there{.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = *host};
   auto box = open_mailbox(address);
   if (!box) return box.error();
   const int socket = box.value().first.get();
-  const auto send = [&](std::string_view probe) {
-    ::sendto(socket, probe.data(), probe.size(), 0, reinterpret_cast<const sockaddr*>(&there), sizeof there);
-  };
-  const auto receive = [&](Duration wait) -> std::optional<std::string> {
-    pollfd watched{socket, POLLIN, 0};
-    const auto ms = std::chrono::ceil<std::chrono::milliseconds>(wait).count();
-    if (::poll(&watched, 1, static_cast<int>(ms)) <= 0) return std::nullopt;
-    std::string probe(probe_bytes + 1, '\0');
-    const auto n = ::recv(socket, probe.data(), probe.size(), 0);
-    if (n < 0) return std::nullopt;
-    probe.resize(static_cast<std::size_t>(n));
-    return probe;
-  };
-  return live::sound({.count = count, .pace = pace, .limit = limit}, send, receive);
+  return sound_by_datagrams({.count = count, .pace = pace, .limit = limit}, socket, there, socket);
 }
 
 }  // namespace faultline::live::agent
