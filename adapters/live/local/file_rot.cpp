@@ -12,6 +12,7 @@
 #include <faultline/live/disk.hpp>
 
 #include "history/base/descriptor.hpp"
+#include "procfs.hpp"
 
 namespace faultline::live {
 namespace {
@@ -29,18 +30,6 @@ Descriptor open_without_links(const fs::path& file, int flags) {
   if (!open || fs::read_symlink("/proc/self/fd/" + std::to_string(open.get()), unknown) == file) return open;
   open.reset();
   errno = ELOOP;
-  return open;
-}
-
-std::set<fs::path> open_files(pid_t process) {
-  std::set<fs::path> open;
-  std::error_code error;
-  const fs::path folder = "/proc/" + std::to_string(process) + "/fd";
-  for (auto at = fs::directory_iterator(folder, error); !error && at != fs::directory_iterator(); at.increment(error)) {
-    std::error_code gone;
-    const fs::path file = fs::read_symlink(at->path(), gone);
-    if (!gone) open.insert(file);
-  }
   return open;
 }
 
@@ -78,7 +67,7 @@ Result<std::vector<FileEdit>> plan_flips(const Descriptor& open, FileEdit edit, 
 std::optional<fs::path> rotting_file(const fs::path& folder, const std::string& glob, pid_t process, Rng& rng) {
   std::vector<fs::path> found;
   std::error_code error;
-  const std::set<fs::path> open = open_files(process);
+  const std::set<std::string> open = descriptor_links_of(process);
   const fs::path data = fs::canonical(folder, error);
   for (auto at = fs::recursive_directory_iterator(data, error); !error && at != fs::recursive_directory_iterator();
        at.increment(error)) {
@@ -88,7 +77,7 @@ std::optional<fs::path> rotting_file(const fs::path& folder, const std::string& 
     if (disk_file_matches(glob, at->path().lexically_relative(data).string())) found.push_back(at->path());
   }
   if (found.empty()) return std::nullopt;
-  const auto is_open = [&open](const fs::path& file) { return open.contains(file); };
+  const auto is_open = [&open](const fs::path& file) { return open.contains(file.string()); };
   if (!std::ranges::all_of(found, is_open)) std::erase_if(found, is_open);
   std::sort(found.begin(), found.end());
   return rng.pick(found);

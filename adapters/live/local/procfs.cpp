@@ -169,12 +169,25 @@ pid_t hidden_in_family_of(pid_t pid) {
   return 0;
 }
 
-std::vector<std::string> listening_of(pid_t pid) {
-  std::set<std::string> open;
+std::set<std::string> descriptor_links_of(pid_t pid) {
+  std::set<std::string> links;
   std::error_code error, gone;
   for (std::filesystem::directory_iterator at(proc_path(pid, "fd"), error), end; !error && at != end;
        at.increment(error))
-    open.insert(std::filesystem::read_symlink(*at, gone));
+    links.insert(std::filesystem::read_symlink(*at, gone));
+  return links;
+}
+
+std::string address_in_table(const char* hexadecimal) {
+  std::array<unsigned, 4> words{};
+  const bool is_v4 = std::sscanf(hexadecimal, "%8x%8x%8x%8x", &words[0], &words[1], &words[2], &words[3]) == 1;
+  const bool is_mapped = words[0] == 0 && words[1] == 0 && words[2] == htonl(0xffff);
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  return ::inet_ntop(is_v4 || is_mapped ? AF_INET : AF_INET6, &words[is_mapped ? 3 : 0], text.data(), text.size());
+}
+
+std::vector<std::string> listening_of(pid_t pid) {
+  const std::set<std::string> open = descriptor_links_of(pid);
   std::vector<std::string> found;
   std::istringstream lines(read_proc(proc_path(pid, "net/tcp")) + read_proc(proc_path(pid, "net/tcp6")));
   for (std::string line; std::getline(lines, line);) {
@@ -185,13 +198,8 @@ std::vector<std::string> listening_of(pid_t pid) {
     if (std::sscanf(line.c_str(), "%*s %32[0-9A-F]:%x %*s 0A %*s %*s %*s %*s %*s %lu", host.data(), &port, &inode) != 3)
       continue;
     if (!open.contains("socket:[" + std::to_string(inode) + "]")) continue;
-    std::array<unsigned, 4> words{};
-    const bool is_v4 = std::sscanf(host.data(), "%8x%8x%8x%8x", &words[0], &words[1], &words[2], &words[3]) == 1;
-    const bool is_mapped = words[0] == 0 && words[1] == 0 && words[2] == htonl(0xffff);
-    std::array<char, INET6_ADDRSTRLEN> text{};
-    std::string name =
-        ::inet_ntop(is_v4 || is_mapped ? AF_INET : AF_INET6, &words[is_mapped ? 3 : 0], text.data(), text.size());
-    if (!is_v4 && !is_mapped) name = '[' + name + ']';
+    std::string name = address_in_table(host.data());
+    if (name.find(':') != std::string::npos) name = '[' + name + ']';
     found.push_back(name + ":" + std::to_string(port));
   }
   return found;

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -57,6 +58,10 @@ std::vector<pid_t> family_of(pid_t pid);
 // The first of the process and its descendants that this one may not look into or trace; 0 if there is none. Without
 // CAP_SYS_PTRACE, that is one which has changed its user or is not dumpable.
 pid_t hidden_in_family_of(pid_t pid);
+// What its descriptors lead to, as /proc/PID/fd has it: a path, or a name such as "socket:[4711]".
+std::set<std::string> descriptor_links_of(pid_t pid);
+// The numeric address for the hexadecimal words of /proc/net/tcp and tcp6.
+std::string address_in_table(const char* hexadecimal);
 // The TCP ports on which this process listens: "0.0.0.0:7000", "[::]:7000".
 std::vector<std::string> listening_of(pid_t pid);
 // The first of its family that listens: the server that a script has started. The process itself if none does.

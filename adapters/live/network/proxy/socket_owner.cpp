@@ -17,17 +17,12 @@
 #include <string>
 #include <string_view>
 
+#include <fmt/format.h>
+
 #include "local/procfs.hpp"
 
 namespace faultline::live {
 namespace {
-
-std::string hex_port(std::uint16_t port) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
-  std::string text;
-  for (int shift = 12; shift >= 0; shift -= 4) text += digits[static_cast<std::size_t>(port >> shift) & 0xF];
-  return text;
-}
 
 // The inode is the tenth field of a line.
 std::optional<std::uint64_t> inode_of_line(std::string_view line) {
@@ -95,7 +90,7 @@ std::optional<std::uint64_t> inode_from_proc(std::uint16_t local_port, std::uint
   // Addresses are printed as the number their bytes make on this machine; a mapped one ends with those of IPv4.
   const std::string address = htonl(1) == 1 ? "7F000001" : "0100007F";
   const std::string mapped = (htonl(1) == 1 ? "0000FFFF" : "FFFF0000") + address;
-  const std::string ports[] = {":" + hex_port(local_port) + " ", ":" + hex_port(remote_port) + " "};
+  const std::string ports[] = {fmt::format(":{:04X} ", local_port), fmt::format(":{:04X} ", remote_port)};
   const std::string needles[] = {address + ports[0] + address + ports[1],
                                  mapped + ports[0] + std::string(16, '0') + mapped + ports[1]};
   for (const auto& [table, needle] :

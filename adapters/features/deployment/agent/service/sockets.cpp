@@ -8,35 +8,15 @@
 #include <array>
 #include <sstream>
 
-#include <fmt/format.h>
-
 #include "adapters/live/local/procfs.hpp"
 
 namespace faultline::live::agent {
 namespace {
 
-// From the hexadecimal words of /proc/net/tcp and tcp6.
-std::string address_in_table(const char* hexadecimal) {
-  std::array<unsigned, 4> words{};
-  const bool is_v4 = std::sscanf(hexadecimal, "%8x%8x%8x%8x", &words[0], &words[1], &words[2], &words[3]) == 1;
-  const bool is_mapped = words[0] == 0 && words[1] == 0 && words[2] == htonl(0xffff);
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  return ::inet_ntop(is_v4 || is_mapped ? AF_INET : AF_INET6, &words[is_mapped ? 3 : 0], text.data(), text.size());
-}
-
 Endpoint endpoint_in_table(const std::string& column) {
   const std::size_t colon = column.find(':');
   return {address_in_table(column.substr(0, colon).c_str()),
           static_cast<std::uint16_t>(std::strtoul(column.c_str() + colon + 1, nullptr, 16))};
-}
-
-std::set<std::string> descriptor_links_of(pid_t pid) {
-  std::set<std::string> links;
-  std::error_code error, gone;
-  for (std::filesystem::directory_iterator at(fmt::format("/proc/{}/fd", pid), error), end; !error && at != end;
-       at.increment(error))
-    links.insert(std::filesystem::read_symlink(*at, gone));
-  return links;
 }
 
 }  // namespace
