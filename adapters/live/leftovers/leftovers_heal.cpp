@@ -28,6 +28,7 @@
 #include "mounts.hpp"
 #include "namespaces.hpp"
 #include "partition/packet_filter.hpp"
+#include "repeating.hpp"
 
 namespace faultline::live {
 
@@ -246,12 +247,8 @@ class Healer {
     const std::string what = "the clocks of process " + std::to_string(clock.undo.pid) + " (" + clock.name + ")";
     // One that was killed just now may take a moment to be gone, and until then neither stops nor is there; then nothing is left to undo.
     constexpr auto limit = std::chrono::seconds(10);
-    const auto until = std::chrono::steady_clock::now() + limit;
-    auto undone = undo_clock_patch(clock.undo);
-    while (!undone && std::chrono::steady_clock::now() < until) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(50));
-      undone = undo_clock_patch(clock.undo);
-    }
+    Result<bool> undone = false;
+    poll_until([&] { return (undone = undo_clock_patch(clock.undo)).ok(); }, limit, std::chrono::milliseconds(50));
     if (!undone) return failed("cannot restore " + what + ": " + undone.error().to_string());
     if (undone.value()) done("restored " + what);
   }

@@ -18,26 +18,18 @@
 #include "leftovers/signals.hpp"
 #include "ports.hpp"
 #include "procfs.hpp"
+#include "repeating.hpp"
 #include "secrets/secrets.hpp"
 #include "spawn.hpp"
 
 namespace faultline::live {
 namespace {
 
-using Clock = std::chrono::steady_clock;
 constexpr auto call_limit = std::chrono::seconds(10);
 constexpr auto look_again = std::chrono::milliseconds(1);
 
 // Looks until it is so, at most until the limit of a call.
-template <class Condition>
-bool wait_until(Condition condition) {
-  const auto until = Clock::now() + call_limit;
-  while (!condition()) {
-    if (Clock::now() > until) return false;
-    std::this_thread::sleep_for(look_again);
-  }
-  return true;
-}
+bool wait_until(const std::function<bool()>& condition) { return poll_until(condition, call_limit, look_again); }
 
 std::string describe_end(int status) {
   if (WIFEXITED(status)) return "exited with status " + std::to_string(WEXITSTATUS(status));

@@ -2,16 +2,10 @@
 
 #include <algorithm>
 
+#include "repeating.hpp"
 #include "secrets/masking.hpp"
 
 namespace faultline::live {
-
-bool sleep_unless_stopped(const std::stop_token& stop, Duration time) {
-  std::mutex mutex;
-  std::unique_lock lock(mutex);
-  std::condition_variable_any().wait_for(lock, stop, time, [] { return false; });
-  return !stop.stop_requested();
-}
 
 LogFollower::LogFollower(const NodeDaemon& daemon, LogScanner scanner, const std::filesystem::path& local_file)
     : daemon_(daemon), local_file_(local_file), is_local_(!local_file.empty()), scanner_(std::move(scanner)) {
@@ -45,7 +39,7 @@ std::uint64_t LogFollower::size_at(Instant time) {
 // A container's log is fetched whole by a program each time: the pause grows with what a read costs.
 void LogFollower::follow(const std::stop_token& stop) {
   const Duration least_pause = std::chrono::milliseconds(is_local_ ? 20 : 500);
-  for (Duration pause = least_pause; sleep_unless_stopped(stop, pause);) {
+  for (Duration pause = least_pause; rest(pause, stop);) {
     const Instant began = steady_now();
     catch_up(/*has_ended=*/false, stop);
     pause = is_local_ ? least_pause : std::max(least_pause, 20 * (steady_now() - began));

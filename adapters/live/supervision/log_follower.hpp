@@ -6,7 +6,6 @@
 // Thread rules: any thread; a lock inside.
 #pragma once
 
-#include <condition_variable>
 #include <fstream>
 #include <mutex>
 #include <thread>
@@ -48,8 +47,5 @@ class LogFollower {
   LogScanner scanner_;
   std::jthread thread_;  // last, so that it ends first
 };
-
-// Sleeps until the time is over or a stop is requested; false after a stop.
-bool sleep_unless_stopped(const std::stop_token& stop, Duration time);
 
 }  // namespace faultline::live

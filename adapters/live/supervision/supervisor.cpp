@@ -4,6 +4,7 @@
 
 #include "gate/gate.hpp"
 #include "local/procfs.hpp"
+#include "repeating.hpp"
 
 namespace faultline::live {
 namespace {
@@ -67,7 +68,7 @@ void Supervisor::watch(const std::stop_token& stop) {
   // As the nemesis does, from whose thread daemons are restarted otherwise.
   if (auto entered = cluster_.network->enter(); !entered) return blame_harness(entered.error());
   const Duration pause = std::chrono::milliseconds(are_local() ? 50 : 250);
-  for (unsigned round = 0; sleep_unless_stopped(stop, pause); ++round) {
+  for (unsigned round = 0; rest(pause, stop); ++round) {
     const std::unique_lock lock(cluster_.mutex, std::try_to_lock);
     if (!lock || cluster_.stopping) continue;
     has_had_fault_ = has_had_fault_ || !cluster_.active.empty();
@@ -119,11 +120,8 @@ void Supervisor::observe(std::size_t node) {
   Watched& watched = nodes_[node];
   if (watched.starts == 0) return;
   const NodeDaemon& daemon = *cluster_.nodes[node].daemon;
-  if (is_dumping(node)) {
-    const Instant until = steady_now() + std::chrono::seconds(10);
-    while (daemon.state() != State::down && steady_now() < until)
-      std::this_thread::sleep_for(std::chrono::milliseconds(5));
-  }
+  if (is_dumping(node))
+    poll_until([&] { return daemon.state() == State::down; }, std::chrono::seconds(10), std::chrono::milliseconds(5));
   // In this order, so that the log of a daemon that has ended is whole.
   const bool has_ended = daemon.state() == State::down;
   tell_status_watch(node);

@@ -13,6 +13,7 @@
 #include "adapters/live/local/pidfd.hpp"
 #include "adapters/live/local/ports.hpp"
 #include "adapters/live/local/procfs.hpp"
+#include "adapters/live/repeating.hpp"
 #include "history/base/descriptor.hpp"
 #include "service/sockets.hpp"
 
@@ -24,16 +25,6 @@ constexpr auto command_limit = std::chrono::minutes(1);
 constexpr auto wait_limit = std::chrono::seconds(10);
 constexpr auto start_patience = std::chrono::seconds(2);  // for a start command that does not wait for a quorum
 constexpr auto look_again = std::chrono::milliseconds(20);
-
-template <class Condition>
-bool wait_until(Condition condition, Duration limit) {
-  const auto until = Clock::now() + limit;
-  while (!condition()) {
-    if (Clock::now() > until) return false;
-    std::this_thread::sleep_for(look_again);
-  }
-  return true;
-}
 
 // Its command line, words joined by blanks.
 std::string command_line(pid_t pid) {
@@ -179,7 +170,8 @@ Result<void> Deployment::run_start_command() {
   const auto patience = Clock::now() + start_patience;
   const auto is_taken = [](const Endpoint& port) { return knock(port, look_again) == 0; };
   const auto has_daemon = [&] { return !find().empty() || std::ranges::any_of(deployment_.ports, is_taken); };
-  if (!wait_until([&] { return command.result() || (Clock::now() > patience && has_daemon()); }, command_limit))
+  if (!poll_until([&] { return command.result() || (Clock::now() > patience && has_daemon()); }, command_limit,
+                  look_again))
     return command_error("start", "it did not end within " + to_text(command_limit));
   if (const auto& result = command.result())
     return result->status == 0 ? Result<void>() : command_error("start", failure_text(*result));
@@ -221,7 +213,7 @@ Result<void> Deployment::launch() {
   // Its files may have changed under one that is frozen; the supervisor starts another.
   if (auto ran = is_supervised_ && deployment_.stop.empty() ? kill() : run_start_command(); !ran) return ran;
   is_killed_ = false;
-  if (!starting_ && !wait_until([&] { return !find().empty(); }, 2 * wait_limit)) {
+  if (!starting_ && !poll_until([&] { return !find().empty(); }, 2 * wait_limit, look_again)) {
     std::string named;
     for (const pid_t pid : candidates()) named += process_text(pid) + ", ";
     return Error::environment(
@@ -248,7 +240,7 @@ int Deployment::signal_all(int number) const {
 
 Result<void> Deployment::wait_until_gone(const std::vector<ProcessIdentity>& all, Duration limit) const {
   const auto gone = [&] { return std::none_of(all.begin(), all.end(), [](const auto& p) { return is_alive(p); }); };
-  if (wait_until(gone, limit)) return {};
+  if (poll_until(gone, limit, look_again)) return {};
   return Error::environment("node " + spec_.name + ": its processes do not end");
 }
 
@@ -282,7 +274,7 @@ Result<void> Deployment::pause() {
   paused_ = true;
   if (const int error = signal_all(SIGSTOP); error != 0)
     return Error::environment("cannot pause node " + spec_.name + ": " + errno_text(error));
-  if (wait_until([&] { return std::all_of(all.begin(), all.end(), is_stopped); }, wait_limit)) return {};
+  if (poll_until([&] { return std::all_of(all.begin(), all.end(), is_stopped); }, wait_limit, look_again)) return {};
   return Error::environment("cannot pause node " + spec_.name + ": it does not stop");
 }
 
@@ -291,7 +283,7 @@ Result<void> Deployment::resume() {
   if (const int error = signal_all(SIGCONT); error != 0)
     return Error::environment("cannot resume node " + spec_.name + ": " + errno_text(error));
   const auto all = find();
-  if (!wait_until([&] { return std::all_of(all.begin(), all.end(), is_resumed); }, wait_limit))
+  if (!poll_until([&] { return std::all_of(all.begin(), all.end(), is_resumed); }, wait_limit, look_again))
     return Error::environment("node " + spec_.name + " stays stopped after SIGCONT",
                               "check whether a debugger holds it");
   paused_ = false;

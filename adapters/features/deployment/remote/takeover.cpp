@@ -3,9 +3,9 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <thread>
 
 #include "adapters/live/local/ports.hpp"
+#include "adapters/live/repeating.hpp"
 
 namespace faultline::live::remote {
 namespace {
@@ -85,14 +85,12 @@ Result<void> Takeover::check_before(const RemoteNodes& nodes, std::size_t listed
 }
 
 Result<void> Takeover::check_after(const RemoteNodes& nodes) const {
-  const auto until = std::chrono::steady_clock::now() + service_return_limit;
   return on_each(nodes, [&](RemoteNode& node) -> Result<void> {
     const auto check = checks_.find(node.link.node().name);
     if (check == checks_.end()) return {};
     Result<void> serves;
-    while (!(serves = check->second()) && std::chrono::steady_clock::now() < until)
-      std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    if (serves) return {};
+    const auto is_back = [&] { return (serves = check->second()).ok(); };
+    if (poll_until(is_back, service_return_limit, std::chrono::milliseconds(100))) return {};
     return Error::environment(
         fmt::format("node {}: THE SERVICE DOES NOT SERVE AGAIN {} after its data was restored: {}", check->first,
                     to_text(service_return_limit), serves.error().message),

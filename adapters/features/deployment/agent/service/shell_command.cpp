@@ -6,9 +6,9 @@
 
 #include <algorithm>
 #include <fstream>
-#include <thread>
 
 #include "adapters/live/local/spawn.hpp"
+#include "adapters/live/repeating.hpp"
 #include "adapters/platform/process_group.hpp"
 
 namespace faultline::live::agent {
@@ -64,10 +64,8 @@ Result<ShellResult> run_shell(const std::string& command, const std::map<std::st
   const auto started = ShellCommand::start(command, environment, log);
   if (!started) return started.error();
   ShellCommand& shell = *started.value();
-  for (const auto until = std::chrono::steady_clock::now() + limit; std::chrono::steady_clock::now() <= until;) {
-    if (const auto& result = shell.result()) return *result;
-    std::this_thread::sleep_for(std::chrono::milliseconds(20));
-  }
+  if (poll_until([&] { return shell.result().has_value(); }, limit, std::chrono::milliseconds(20)))
+    return *shell.result();
   return Error::environment("it did not end within " + to_text(limit));
 }
 
