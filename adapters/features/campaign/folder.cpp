@@ -117,21 +117,21 @@ Result<CampaignFolder> CampaignFolder::open(const fs::path& path, const Matrix& 
   folder.path_ = path;
   folder.done_.assign(matrix.runs.size(), false);
   const fs::path results = path / "results.jsonl";
-  folder.file_ = ::open(results.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-  if (folder.file_ < 0) return cannot(results, "open it");
-  if (::flock(folder.file_, LOCK_EX | LOCK_NB) != 0)
+  folder.file_ = Descriptor(::open(results.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
+  if (!folder.file_) return cannot(results, "open it");
+  if (::flock(folder.file_.get(), LOCK_EX | LOCK_NB) != 0)
     return Error::environment(fmt::format("{}: another campaign is using this directory", path.string()),
                               "wait for it, or name another directory with --out");
   auto index = index_results(results, matrix);
   if (!index) return index.error();
   folder.size_ = index.value().whole;
-  if (::ftruncate(folder.file_, static_cast<off_t>(folder.size_)) != 0)
+  if (::ftruncate(folder.file_.get(), static_cast<off_t>(folder.size_)) != 0)
     return cannot(results, "truncate its incomplete last line");
   if (folder.size_ == 0) {
     folder.header_ = {matrix.hash, shard.text(), utc, matrix.tested, matrix.commit};
     if (auto copied = write_file(path / "campaign.toml", toml); !copied) return copied.error();
     const std::string line = results_header(folder.header_, matrix.name);
-    if (auto written = write_all(folder.file_, results, line); !written) {
+    if (auto written = write_all(folder.file_.get(), results, line); !written) {
       ::unlink(results.c_str());
       return written.error();
     }
@@ -156,25 +156,13 @@ Result<CampaignFolder> CampaignFolder::open(const fs::path& path, const Matrix& 
   return folder;
 }
 
-CampaignFolder::CampaignFolder(CampaignFolder&& other) noexcept
-    : path_(std::move(other.path_)),
-      header_(std::move(other.header_)),
-      done_(std::move(other.done_)),
-      count_(other.count_),
-      file_(std::exchange(other.file_, -1)),
-      size_(other.size_) {}
-
-CampaignFolder::~CampaignFolder() {
-  if (file_ >= 0) ::close(file_);
-}
-
 Result<void> CampaignFolder::append(const Record& record) {
   done_.resize(std::max(done_.size(), record.index + 1), false);  // a hunt's matrix grows
   FL_ASSERT(!done_[record.index]);
   const std::string line = to_line(record, true);
-  if (auto written = write_all(file_, path_ / "results.jsonl", line); !written) {
+  if (auto written = write_all(file_.get(), path_ / "results.jsonl", line); !written) {
     // Best effort: a torn line is taken away by whoever opens the folder next, too.
-    if (::ftruncate(file_, static_cast<off_t>(size_)) != 0) return written;
+    if (::ftruncate(file_.get(), static_cast<off_t>(size_)) != 0) return written;
     return written;
   }
   size_ += line.size();

@@ -17,6 +17,7 @@
 #include <string_view>
 #include <vector>
 
+#include "history/base/descriptor.hpp"
 #include "ledger/matrix.hpp"
 #include "ledger/record.hpp"
 #include "ledger/shard.hpp"
@@ -57,10 +58,6 @@ class CampaignFolder {
   // it, or it cannot be written.
   static Result<CampaignFolder> open(const std::filesystem::path& path, const Matrix& matrix, std::string_view toml,
                                      const Shard& shard, const std::string& utc);
-  CampaignFolder(CampaignFolder&& other) noexcept;
-  CampaignFolder(const CampaignFolder&) = delete;
-  CampaignFolder& operator=(const CampaignFolder&) = delete;
-  ~CampaignFolder();
 
   [[nodiscard]] const std::filesystem::path& path() const { return path_; }
   [[nodiscard]] const ResultsHeader& header() const { return header_; }
@@ -77,7 +74,7 @@ class CampaignFolder {
   ResultsHeader header_;
   std::vector<bool> done_;
   std::size_t count_ = 0;
-  int file_ = -1;
+  Descriptor file_;
   std::uint64_t size_ = 0;
 };
 

@@ -9,6 +9,7 @@
 #include <faultline/text.hpp>
 
 #include "handler.hpp"
+#include "history/base/phrases.hpp"
 #include "local/this_machine.hpp"
 #include "nemesis_threads.hpp"
 #include "supervision/supervisor.hpp"
@@ -403,12 +404,7 @@ Error Cluster::node_error(std::size_t node, const std::string& what) const {
     for (const std::string& line : fatal) message += "\n  | " + escape_controls(clip(line, 500));
     message += "\n  | …";
   }
-  std::size_t begin = 0;
-  while (begin < tail.size()) {
-    const auto end = tail.find('\n', begin);
-    message += "\n  | " + tail.substr(begin, end - begin);
-    begin = end + 1;
-  }
+  for (const std::string& line : split(tail, '\n')) message += "\n  | " + line;
   if (tail.find("o space left on device") != std::string::npos)
     return Error::environment("node " + places[node].name + ": its disk is full: " + what,
                               "free disk space for " + places[node].data_directory.string());

@@ -413,10 +413,8 @@ void add_scenario(Record& record, std::string_view printed, std::string_view sce
 void add_minimal(Record& record, std::string_view history) {
   std::vector<std::string> operations;
   std::size_t lines = 0;
-  while (!history.empty()) {
-    const std::size_t end = std::min(history.find('\n'), history.size());
-    const Value event = object_in(history.substr(0, end));
-    history.remove_prefix(std::min(end + 1, history.size()));
+  for (const std::string& line : split(history, '\n')) {
+    const Value event = object_in(line);
     if (!event.is_map()) continue;
     ++lines;
     if (as_string(event.get("type")) == "invoke") operations.push_back(as_string(event.get("f")));

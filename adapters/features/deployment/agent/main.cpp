@@ -42,8 +42,7 @@ int checksum(const fs::path& file) {
   std::ifstream in(file, std::ios::binary);
   if (!in) return fail(Error::environment("cannot read " + file.string()));
   const std::string bytes{std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
-  for (const auto byte : sha256(bytes)) fmt::print("{:02x}", byte);
-  fmt::print("\n");
+  fmt::print("{}\n", hexadecimal(sha256(bytes)));
   return 0;
 }
 

@@ -72,7 +72,9 @@ Value written(Detectors detectors) { return {detectors == Detectors::all ? "all"
 
 // --- from values ----------------------------------------------------------------------------------------------------------------
 
-Result<void> parse(std::string_view text, std::unsigned_integral auto& number) {
+template <class Number>
+  requires std::is_arithmetic_v<Number>
+Result<void> parse(std::string_view text, Number& number) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (error != std::errc() || end != text.data() + text.size()) return no_value("a number", text);
   return {};
@@ -139,11 +141,6 @@ Result<void> read(const Value& value, Detectors& detectors) {
 
 // --- from texts -----------------------------------------------------------------------------------------------------------------
 
-Result<void> parse(std::string_view text, double& number) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size()) return no_value("a number", text);
-  return {};
-}
 Result<void> parse(std::string_view text, bool& flag) {
   const bool yes = text == "true" || text == "on";
   if (!yes && text != "false" && text != "off") return no_value("on or off", text);

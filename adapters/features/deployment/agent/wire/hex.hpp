@@ -5,17 +5,12 @@
 #include <string>
 #include <string_view>
 
+#include "history/base/sha256.hpp"
+
 namespace faultline::live::agent {
 
 inline std::string to_hex(std::string_view bytes) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string text;
-  for (const char c : bytes) {
-    const auto byte = static_cast<unsigned char>(c);
-    text += digits[byte >> 4U];
-    text += digits[byte & 15U];
-  }
-  return text;
+  return hexadecimal({reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size()});
 }
 
 inline std::optional<std::string> from_hex(std::string_view text) {

@@ -63,13 +63,7 @@ Result<AgentProgram> agent_at(const fs::path& file) {
     return Error::environment("there is no program " + file.string(),
                               "build it: faultline-agent is part of every build and installation");
   }
-  AgentProgram agent{.file = file, .checksum = {}};
-  constexpr std::string_view digits = "0123456789abcdef";
-  for (const auto byte : sha256(bytes)) {
-    agent.checksum += digits[byte >> 4];
-    agent.checksum += digits[byte & 15];
-  }
-  return agent;
+  return AgentProgram{.file = file, .checksum = hexadecimal(sha256(bytes))};
 }
 
 Result<AgentProgram> find_agent() {
@@ -94,10 +88,8 @@ Swept swept_from(const Json& reply) {
 
 std::vector<Swept> parse_swept(const std::string& lines) {
   std::vector<Swept> all;
-  for (std::size_t at = 0; at < lines.size();) {
-    const auto end = std::min(lines.find('\n', at), lines.size());
-    const Json found = Json::parse(lines.substr(at, end - at), nullptr, false);
-    at = end + 1;
+  for (const std::string& line : split(lines, '\n')) {
+    const Json found = Json::parse(line, nullptr, false);
     if (found.is_object()) all.push_back(swept_from(found));
   }
   return all;
