@@ -100,11 +100,6 @@ Descriptor Callers::base(pid_t thread, int number) {
   return Descriptor(::open(("/proc/" + std::to_string(thread) + "/cwd").c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
 }
 
-mode_t Callers::umask_of(pid_t thread) {
-  constexpr mode_t usual = 022;
-  return static_cast<mode_t>(field(status_of(thread), "Umask", 8).value_or(usual));
-}
-
 std::string path_of(int descriptor) {
   constexpr std::string_view gone = " (deleted)";
   std::array<char, PATH_MAX> text{};

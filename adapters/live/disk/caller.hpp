@@ -27,7 +27,6 @@ class Callers {
   static std::optional<std::string> text(pid_t thread, std::uint64_t address);
   // Where a relative path of the thread begins: its descriptor, or its working directory.
   Descriptor base(pid_t thread, int number);
-  static mode_t umask_of(pid_t thread);
 
  private:
   struct Thread {

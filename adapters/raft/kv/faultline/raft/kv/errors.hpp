@@ -38,14 +38,6 @@ inline Failure learner_not_ready() {
 }
 inline Failure unhealthy_cluster() { return {14, "etcdserver: unhealthy cluster"}; }
 inline Failure timed_out() { return {14, "etcdserver: request timed out"}; }
-inline Failure timed_out_leader_failed() {
-  return {14, "etcdserver: request timed out, possibly due to previous leader failure"};
-}
-inline Failure timed_out_connection_lost() {
-  return {14, "etcdserver: request timed out, possibly due to connection lost"};
-}
-inline Failure leader_changed() { return {14, "etcdserver: leader changed"}; }
 inline Failure no_leader() { return {14, "etcdserver: no leader"}; }
-inline Failure server_stopped() { return {14, "etcdserver: server stopped"}; }
 
 }  // namespace faultline::raft::kv::errors
