@@ -58,10 +58,7 @@ Result<void> Agents::connect() {
     }
   }
   if (!problems.empty()) return Error::environment(join(problems, "\n"), remedy);
-  return on_each(nodes_, [&](RemoteNode& node) {
-    const auto& swept = sweeps.at(node.link.node().name);
-    return swept ? Result<void>() : swept.error();
-  });
+  return on_each(nodes_, [&](RemoteNode& node) { return without_value(sweeps.at(node.link.node().name)); });
 }
 
 Result<void> Agents::intend(const Json& connection, std::vector<NodeName> names) {

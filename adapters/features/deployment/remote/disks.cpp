@@ -14,8 +14,6 @@ Result<Json> ask(RemoteNode& node, const char* what, Json request = Json::object
   return node.link.ask(std::move(request));
 }
 
-Result<void> outcome(const Result<Json>& reply) { return reply ? Result<void>() : reply.error(); }
-
 }  // namespace
 
 RemoteDisk::RemoteDisk(RemoteNode& node)
@@ -52,7 +50,7 @@ std::uint64_t RemoteDisk::failed_calls() {
 }
 
 // The keeper knows which process its daemon is.
-Result<void> RemoteDisk::can_lose(pid_t) const { return outcome(ask(node_, "can_lose")); }
+Result<void> RemoteDisk::can_lose(pid_t) const { return without_value(ask(node_, "can_lose")); }
 
 Result<LossReport> RemoteDisk::lose(DiskLoss loss, Rng& rng) {
   const auto reply = ask(node_, "lose", {{"loss", static_cast<int>(loss)}, {"seed", rng.next()}});
@@ -61,7 +59,7 @@ Result<LossReport> RemoteDisk::lose(DiskLoss loss, Rng& rng) {
                     .entries = reply.value().value("entries", std::uint64_t(0))};
 }
 
-Result<void> RemoteDisk::probe() { return outcome(ask(node_, "probe")); }
+Result<void> RemoteDisk::probe() { return without_value(ask(node_, "probe")); }
 
 // If that fails the node is lost, and nothing is done there any more.
 void RemoteDisk::forget() { (void)ask(node_, "forget").ok(); }

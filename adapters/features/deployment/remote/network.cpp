@@ -58,8 +58,7 @@ Result<void> RemoteNetwork::declare_filter(RemoteNode& node, const std::vector<s
     if (!here) return here.error();
     request["clients"] = {{"from", here.value()}, {"port", node.link.node().client_port}};
   }
-  auto declared = node.link.ask(std::move(request));
-  return declared ? Result<void>() : declared.error();
+  return without_value(node.link.ask(std::move(request)));
 }
 
 // Before the daemon runs: a connection from a port that is dropped must be seen to be dropped.
@@ -117,8 +116,7 @@ Result<void> RemoteNetwork::set_up() {
     if (auto tried = try_client_ports(node); !tried) return tried;
     // From before the daemons run: a stream that is not seen from its beginning cannot be taken apart.
     if (!needs_.frames) return {};
-    auto tapped = node.link.ask({{"do", "tap"}, {"system", system_}});
-    return tapped ? Result<void>() : tapped.error();
+    return without_value(node.link.ask({{"do", "tap"}, {"system", system_}}));
   });
   if (!made || !needs_.packets || names_.size() < 2 || !can_shape({})) return made;
   constexpr std::int64_t few = 20;

@@ -172,8 +172,7 @@ Result<Json> RemoteClock::ask(Json request) const {
 }
 
 Result<void> RemoteClock::change(pid_t, const ClockChange& change) {
-  auto reply = ask({{"do", "change"}, {"change", agent::to_json(change)}});
-  return reply ? Result<void>() : reply.error();
+  return without_value(ask({{"do", "change"}, {"change", agent::to_json(change)}}));
 }
 
 Result<void> RemoteClock::launch(pid_t, const std::function<Result<void>()>& release,
@@ -221,18 +220,14 @@ std::string RemoteClock::unadjusted_waits() const {
   return node_.unadjusted_waits;
 }
 
-Result<void> RemoteClock::reset() {
-  auto reply = ask({{"do", "reset"}});
-  return reply ? Result<void>() : reply.error();
-}
+Result<void> RemoteClock::reset() { return without_value(ask({{"do", "reset"}})); }
 
 Result<void> RemoteClock::restore() {
   {
     const std::lock_guard lock(node_.mutex);
     if (!node_.bent) return {};
   }
-  auto reply = ask({{"do", "restore"}});
-  return reply ? Result<void>() : reply.error();
+  return without_value(ask({{"do", "restore"}}));
 }
 
 // The keeper forgets by itself when the daemon starts anew.

@@ -131,8 +131,7 @@ class RemoteMachines final : public Machines {
   }
 
   Result<void> empty_data(const NodePlace& place) override {
-    auto emptied = node_of(place.name).link.ask({{"do", "empty"}});
-    return emptied ? Result<void>() : emptied.error();
+    return without_value(node_of(place.name).link.ask({{"do", "empty"}}));
   }
 
   Result<void> close(const fs::path& logs) override {
@@ -178,8 +177,7 @@ class RemoteMachines final : public Machines {
       const std::lock_guard lock(mutex_);
       uploads_[node.link.node().name][file] = uploaded.value();
     }
-    const auto marked = node.link.shell(": >" + mark_of_plan(options_, node.link.node()));
-    return marked ? Result<void>() : marked.error();
+    return without_value(node.link.shell(": >" + mark_of_plan(options_, node.link.node())));
   }
 
   // Before any of them is touched.
@@ -191,8 +189,7 @@ class RemoteMachines final : public Machines {
   }
 
   Result<void> move_in(RemoteNode& node) {
-    const auto moved = node.link.ask({{"do", "move_in"}, {"service", service_of(options_, node)}}, script_limit);
-    return moved ? Result<void>() : moved.error();
+    return without_value(node.link.ask({{"do", "move_in"}, {"service", service_of(options_, node)}}, script_limit));
   }
 
   // Services start on their original data only once no node has a copy.
@@ -207,8 +204,7 @@ class RemoteMachines final : public Machines {
 
   Result<void> run_script(RemoteNode& node, const std::string& command, const char* what) {
     if (command.empty()) return {};
-    const auto output = output_of_script(node, command, what);
-    return output ? Result<void>() : output.error();
+    return without_value(output_of_script(node, command, what));
   }
 
   Result<std::string> output_of_script(RemoteNode& node, const std::string& command, const char* what) {

@@ -71,10 +71,7 @@ Result<void> Takeover::check_before(const RemoteNodes& nodes, std::size_t listed
   for (const auto& node : nodes) {
     if (!service_runs_on(node)) continue;
     const Endpoint port = client_port_of(*node);
-    const auto serves = [ask = probe_.serves, port] {
-      const auto answer = ask(port, service_request_limit);
-      return answer ? Result<void>() : answer.error();
-    };
+    const auto serves = [ask = probe_.serves, port] { return without_value(ask(port, service_request_limit)); };
     if (probe_.serves && serves()) {
       checks_[node->link.node().name] = serves;
     } else if (accepts_connections(port)) {

@@ -248,12 +248,11 @@ std::string NodeLink::path(const std::string& given) const {
 
 // Not by SFTP, which a profile that prints breaks.
 Result<void> NodeLink::send_program(const fs::path& local, const std::string& there) {
-  const auto sent = run(
+  return without_value(run(
       fmt::format(
           R"(p={0}.$$.part; cat >"$p" && chmod 755 "$p" && mv -f "$p" {0} || {{ rm -f "$p"; cat >/dev/null; exit 1; }})",
           shell_quoted(there)),
-      read_whole(local));
-  return sent ? Result<void>() : sent.error();
+      read_whole(local)));
 }
 
 std::string NodeLink::agent_command(const std::string& arguments) const {

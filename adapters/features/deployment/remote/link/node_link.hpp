@@ -70,6 +70,12 @@ std::vector<Swept> parse_swept(const std::string& lines);
 
 class Sidecar;
 
+// For a request whose answer says no more than that it was done.
+template <class T>
+Result<void> without_value(const Result<T>& result) {
+  return result ? Result<void>() : result.error();
+}
+
 struct LinkOptions {
   InventoryNode node;
   std::string state;  // folder on the node

@@ -323,10 +323,9 @@ class ReachedHosts final : public MemberHosts {
 
   // Without an inventory there is no `faultline uninstall`. The agent stays while another run has anything there.
   Result<void> remove_agent(RemoteNode& node) const {
-    const auto removed = node.link.shell(fmt::format(
+    return without_value(node.link.shell(fmt::format(
         R"sh(s={}; [ "$(ls -A "$s")" != bin ] || {{ rm -f "$s"/bin/faultline-agent-*; rmdir "$s/bin" "$s"; }}; :)sh",
-        shell_quoted(fill_in(options_.remote.inventory.state, node.link.node()))));
-    return removed ? Result<void>() : removed.error();
+        shell_quoted(fill_in(options_.remote.inventory.state, node.link.node())))));
   }
 
   MemberHostsOptions options_;

@@ -77,9 +77,8 @@ class DockerContainer final : public MemberContainer {
     if (!architecture) return architecture.error();
     const auto agent = agent_for(platform_of_image(split(architecture.value(), '\n').at(0)), launch.program);
     if (!agent) return agent.error();
-    const auto copied =
-        runtime_.call({"cp", std::filesystem::canonical(agent.value()), launch.name + ":" + agent_in_sidecar});
-    return copied ? Result<void>() : copied.error();
+    return without_value(
+        runtime_.call({"cp", std::filesystem::canonical(agent.value()), launch.name + ":" + agent_in_sidecar}));
   }
 
   Runtime runtime_;

@@ -221,8 +221,7 @@ class Pod final : public MemberContainer {
     const std::string bytes = read_proc(agent.value());
     if (bytes.empty()) return Error::environment("cannot read " + agent.value().string());
     if (auto sent = stream.send(fmt::format("{}\n{}", bytes.size(), bytes), pod_start_limit); !sent) return sent;
-    const auto received = stream.read_line(pod_start_limit);
-    return received ? Result<void>() : received.error();
+    return without_value(stream.read_line(pod_start_limit));
   }
 
   Via via_;
