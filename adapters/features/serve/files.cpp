@@ -5,18 +5,12 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 namespace faultline::serve {
 
 namespace {
-
-std::optional<int> hexadecimal(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return std::nullopt;
-}
 
 constexpr int folder_flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
 
@@ -31,9 +25,10 @@ std::optional<std::string> decoded_path(std::string_view target) {
       continue;
     }
     if (target.size() - i < 3) return std::nullopt;
-    const auto high = hexadecimal(target[i + 1]), low = hexadecimal(target[i + 2]);
-    if (!high || !low) return std::nullopt;
-    path += static_cast<char>(*high << 4 | *low);
+    unsigned byte = 0;
+    const char* const digits = target.data() + i + 1;
+    if (std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2) return std::nullopt;
+    path += static_cast<char>(byte);
     i += 2;
   }
   if (path.find('\0') != std::string::npos) return std::nullopt;

@@ -6,6 +6,7 @@
 #include <chrono>
 
 #include "files.hpp"
+#include "history/base/phrases.hpp"
 
 namespace faultline::serve {
 
@@ -20,12 +21,6 @@ constexpr std::uint64_t verdict_limit = std::uint64_t{64} << 20U;
 constexpr std::uint64_t progress_limit = std::uint64_t{64} << 10U;
 constexpr std::uint64_t last_line_limit = std::uint64_t{64} << 10U;
 constexpr auto silent_after = std::chrono::seconds(10);
-
-std::string joined(const std::vector<std::string>& parts) {
-  std::string path;
-  for (const std::string& part : parts) path += (path.empty() ? "" : "/") + part;
-  return path;
-}
 
 std::vector<std::string> with(std::vector<std::string> parts, const std::string& last) {
   parts.push_back(last);
@@ -91,7 +86,7 @@ json kinds_of(const json& faults) {
 void Runs::look(const Parts& folder, std::vector<Parts>& found) const {
   std::vector<std::string> folders;
   std::error_code error;
-  for (fs::directory_iterator entry(directory_ / joined(folder), error), end; !error && entry != end;
+  for (fs::directory_iterator entry(directory_ / join(folder, "/"), error), end; !error && entry != end;
        entry.increment(error)) {
     const std::string name = entry->path().filename().string();
     if (name == "run.toml" || name == "simulation.json" || name == "verdict.json") {
@@ -119,7 +114,7 @@ json Runs::progress_of(const Parts& run) const {
 }
 
 json Runs::summary_of(const Parts& run) const {
-  json summary{{"path", joined(run)}};
+  json summary{{"path", join(run, "/")}};
   for (const char* name : {"utc", "verdict", "ending", "headline", "reason", "target", "workload", "nemesis", "seed",
                            "operations", "model", "property"})
     summary[name] = nullptr;
@@ -162,7 +157,7 @@ json Runs::list() {
   std::map<std::string, Remembered> known;
   json runs = json::array();
   for (const Parts& run : found) {
-    const std::string path = joined(run);
+    const std::string path = join(run, "/");
     const std::uint64_t stamp =
         stamp_of(directory_, with(run, "verdict.json")) * 1'000'003 + stamp_of(directory_, with(run, "history.jsonl"));
     const auto before = known_.find(path);

@@ -4,24 +4,18 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <limits>
 #include <set>
 
 #include <faultline/rng.hpp>
 #include <faultline/text.hpp>
 
+#include "run/options.hpp"
+
 namespace faultline::sim {
 
 namespace {
-
-std::string exact(Duration duration) {
-  constexpr std::array<std::pair<std::string_view, Duration::rep>, 3> units{
-      {{"s", 1'000'000'000}, {"ms", 1'000'000}, {"us", 1'000}}};
-  for (const auto& [unit, size] : units) {
-    if (duration.count() % size == 0) return fmt::format("{}{}", duration.count() / size, unit);
-  }
-  return fmt::format("{}ns", duration.count());
-}
 
 // Calls visit(section, name, field) for every field, so that writing and reading cannot differ.
 template <class Options, class Visit>
@@ -53,18 +47,14 @@ Value write(std::unsigned_integral auto n) {
 }
 Value write(std::int64_t n) { return n; }
 Value write(bool b) { return b; }
-Value write(Duration duration) { return exact(duration); }
+Value write(Duration duration) { return exact_text(duration); }
 Value write(const std::vector<NodeName>& names) { return Value::list({names.begin(), names.end()}); }
 
 bool read(const Value& value, std::unsigned_integral auto& n) {
   if (value.is_integer() && value.as_integer() >= 0) return n = static_cast<std::uint64_t>(value.as_integer()), true;
-  if (!value.is_string() || value.as_text().empty()) return false;
-  std::uint64_t number = 0;
-  for (const char c : value.as_text()) {
-    if (c < '0' || c > '9' || number > (UINT64_MAX - static_cast<std::uint64_t>(c - '0')) / 10) return false;
-    number = number * 10 + static_cast<std::uint64_t>(c - '0');
-  }
-  return n = number, true;
+  const std::string_view text = value.is_string() ? value.as_text() : "";
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
+  return error == std::errc() && end == text.data() + text.size();
 }
 bool read(const Value& value, std::int64_t& n) {
   return value.is_integer() && value.as_integer() >= 0 && (n = value.as_integer(), true);

@@ -44,15 +44,6 @@ Error no_value(std::string_view what, std::string_view found) {
   return Error::bad_input(fmt::format("expected {}, found {}", what, escape_controls(clip(found, 80))));
 }
 
-// Exact, in the largest unit that divides it.
-std::string exact_text(Duration duration) {
-  const std::int64_t ns = duration.count();
-  if (ns % 1'000'000'000 == 0) return fmt::format("{}s", ns / 1'000'000'000);
-  if (ns % 1'000'000 == 0) return fmt::format("{}ms", ns / 1'000'000);
-  if (ns % 1'000 == 0) return fmt::format("{}us", ns / 1'000);
-  return fmt::format("{}ns", ns);
-}
-
 // --- to values ------------------------------------------------------------------------------------------------------------------
 
 // What is beyond the integers of a Value is a text, as in schedules.
@@ -207,6 +198,14 @@ Result<void> fill_option(const Target& target, SimRun& run, std::string_view nam
 }
 
 }  // namespace
+
+std::string exact_text(Duration duration) {
+  const std::int64_t ns = duration.count();
+  if (ns % 1'000'000'000 == 0) return fmt::format("{}s", ns / 1'000'000'000);
+  if (ns % 1'000'000 == 0) return fmt::format("{}ms", ns / 1'000'000);
+  if (ns % 1'000 == 0) return fmt::format("{}us", ns / 1'000);
+  return fmt::format("{}ns", ns);
+}
 
 Value to_value(const SimRun& run) {
   std::vector<Value::Entry> fields;
