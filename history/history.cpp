@@ -10,6 +10,7 @@
 #include <limits>
 
 #include "txn/steps.hpp"
+#include "value_parts.hpp"
 
 namespace faultline {
 
@@ -74,10 +75,7 @@ std::string_view to_string(Outcome outcome) {
 
 Event Event::with(std::string_view name, Value field) const {
   Event copy = *this;
-  std::vector<Value::Entry> entries;
-  if (extra.is_map()) entries.assign(extra.as_map().begin(), extra.as_map().end());
-  entries.emplace_back(Value::string(name), std::move(field));
-  copy.extra = Value::map(std::move(entries));
+  copy.extra = with_entry(extra, name, std::move(field));
   return copy;
 }
 

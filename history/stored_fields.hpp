@@ -18,7 +18,12 @@
 #include <span>
 #include <string>
 
+#include "history/value_parts.hpp"
+
 namespace faultline::stored_fields {
+
+using faultline::entries_in;
+using faultline::items_in;
 
 // These return nothing, or zero, for a value of another type.
 inline std::string as_string(const Value& value) { return value.is_string() ? std::string(value.as_text()) : ""; }
@@ -28,12 +33,6 @@ inline double as_seconds(const Value& value) {
   return value.is_real() ? value.as_real() : static_cast<double>(as_count(value));
 }
 inline bool is_true(const Value& value) { return value == Value(true); }
-inline std::span<const Value> items_in(const Value& value) {
-  return value.is_list() ? value.as_list() : std::span<const Value>();
-}
-inline std::span<const Value::Entry> entries_in(const Value& value) {
-  return value.is_map() ? value.as_map() : std::span<const Value::Entry>();
-}
 
 template <class Strings>
 Strings strings_in(const Value& value) {

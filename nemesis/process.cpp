@@ -4,18 +4,14 @@
 
 #include <algorithm>
 
+#include "history/value_parts.hpp"
 #include "strict.hpp"
 
 namespace faultline {
 
 namespace {
 
-Value with_done(const Fault& fault, Value done) {
-  const Value value = to_value(fault);
-  std::vector<Value::Entry> entries(value.as_map().begin(), value.as_map().end());
-  entries.emplace_back("done", std::move(done));
-  return Value::map(std::move(entries));
-}
+Value with_done(const Fault& fault, Value done) { return with_entry(to_value(fault), "done", std::move(done)); }
 
 Event completion(const Event& invocation, Value value, const Error* error = nullptr) {
   Event event{.type = EventType::info,
@@ -107,13 +103,6 @@ Event NemesisProcess::heal_all(const Event& invocation, FaultPort& port) {
   return done ? completion(invocation, std::move(told)) : completion(invocation, std::move(told), &done.error());
 }
 
-Result<Fault> fault_of_note(const Value& value) {
-  if (!value.is_map()) return fault_from_value(value);
-  std::vector<Value::Entry> entries;
-  for (const auto& [key, field] : value.as_map()) {
-    if (!(key.is_string() && key.as_text() == "done")) entries.emplace_back(key, field);
-  }
-  return fault_from_value(Value::map(std::move(entries)));
-}
+Result<Fault> fault_of_note(const Value& value) { return fault_from_value(without_entry(value, "done")); }
 
 }  // namespace faultline

@@ -8,6 +8,7 @@
 #include <algorithm>
 
 #include "episode_records.hpp"
+#include "history/value_parts.hpp"
 #include "strict.hpp"
 
 namespace faultline {
@@ -41,11 +42,7 @@ Fault aimed_again(const Fault& resolved) {
   open.nodes.clear();
   open.grudge.clear();
   if (!needs_primaries(open)) return resolved;
-  std::vector<Value::Entry> parameters;
-  for (const Value::Entry& entry : open.parameters.as_map()) {
-    if (entry.first != Value("fallback")) parameters.push_back(entry);
-  }
-  open.parameters = Value::map(std::move(parameters));
+  open.parameters = without_entry(open.parameters, "fallback");
   return open;
 }
 

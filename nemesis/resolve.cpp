@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 
+#include "history/value_parts.hpp"
 #include "strict.hpp"
 
 namespace faultline {
@@ -135,18 +136,6 @@ Result<void> validate_membership(const Fault& fault, const Nodes& nodes) {
   return validate_target(fault, nodes);
 }
 
-// Puts a parameter in the place of another one (which may be the same, or absent).
-Value with_parameter(const Value& parameters, std::string_view name, Value value, std::string_view instead_of = {}) {
-  std::vector<Value::Entry> entries;
-  if (parameters.is_map()) {
-    for (const Value::Entry& entry : parameters.as_map()) {
-      if (entry.first != Value(instead_of)) entries.push_back(entry);
-    }
-  }
-  entries.emplace_back(name, std::move(value));
-  return Value::map(std::move(entries));
-}
-
 // --- links, clogs, clients -------------------------------------------------------------------------------------------
 
 Value draw_links(std::size_t count, const Nodes& nodes, Rng& rng) {
@@ -201,7 +190,7 @@ Fault with_directed_links(Fault fault, const Nodes& nodes) {
       if (other != own) links.push_back(direction == "in" ? Value::list({other, own}) : Value::list({own, other}));
     }
   }
-  fault.parameters = with_parameter(fault.parameters, "links", Value::list(std::move(links)));
+  fault.parameters = with_entry(fault.parameters, "links", Value::list(std::move(links)));
   return fault;
 }
 
@@ -216,8 +205,7 @@ Fault resolve_partition(const Fault& fault, const Nodes& nodes, const Nodes& pri
   }
   if (const Value& clients = fault.parameters.get("clients"); clients.is_integer()) {
     const auto count = static_cast<std::size_t>(std::min<std::int64_t>(clients.as_integer(), 1023));
-    resolved.parameters =
-        with_parameter(resolved.parameters, "clients", draw_clients(count, resolved.grudge, nodes, rng), "clients");
+    resolved.parameters = with_entry(resolved.parameters, "clients", draw_clients(count, resolved.grudge, nodes, rng));
   }
   return resolved;
 }
@@ -255,17 +243,19 @@ Result<Fault> resolve(const Fault& fault, const Nodes& nodes, const Nodes& prima
   Fault resolved = fault;
   const Nodes now_primary = needs_primaries(fault) ? primaries : Nodes();
   if (needs_primaries(fault) && primaries.empty()) {
-    resolved.parameters = with_parameter(fault.parameters, "fallback", "no primary answered");
+    resolved.parameters = with_entry(fault.parameters, "fallback", "no primary answered");
   }
   if (fault.kind == "partition") return resolve_partition(resolved, nodes, now_primary, rng);
   if (fault.kind == "swizzle_clog") {
     const Duration window = parse_duration(text_of(fault.parameters, "window")).value();
-    resolved.parameters = with_parameter(resolved.parameters, "clogs", draw_clogs(window, nodes, rng), "window");
+    resolved.parameters =
+        with_entry(without_entry(resolved.parameters, "window"), "clogs", draw_clogs(window, nodes, rng));
     return resolved;
   }
   if (const Value& pairs = fault.parameters.get("pairs"); has_links(fault.kind) && pairs.is_integer()) {
     const auto count = static_cast<std::size_t>(pairs.as_integer());
-    resolved.parameters = with_parameter(resolved.parameters, "links", draw_links(count, nodes, rng), "pairs");
+    resolved.parameters =
+        with_entry(without_entry(resolved.parameters, "pairs"), "links", draw_links(count, nodes, rng));
     return resolved;
   }
   const Value& target = fault.parameters.get("target");

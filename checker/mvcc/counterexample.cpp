@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "history/value_parts.hpp"
 #include "txn/excerpt.hpp"
 
 namespace faultline::mvcc {
@@ -77,18 +78,12 @@ bool creates_its_watches(const Log& log) {
   });
 }
 
-Value with_field(const Value& object, std::string_view field, Value value) {
-  std::vector<Value::Entry> entries(object.as_map().begin(), object.as_map().end());
-  entries.emplace_back(field, std::move(value));
-  return Value::map(std::move(entries));
-}
-
 // A keys-only range gets the values that it stands for, because the replies that showed them may be left out.
 Value with_resolved_values(const Operations& all, const Request& range, const Value& reply) {
   std::vector<Value> entries;
   for (const KeyValue& shown : all.found(all.answered(range).front()))
-    entries.push_back(with_field(reply.get("kvs").as_list()[entries.size()], "value", all.writes[shown.write].value));
-  return entries.empty() ? reply : with_field(reply, "kvs", Value::list(std::move(entries)));
+    entries.push_back(with_entry(reply.get("kvs").as_list()[entries.size()], "value", all.writes[shown.write].value));
+  return entries.empty() ? reply : with_entry(reply, "kvs", Value::list(std::move(entries)));
 }
 
 // A response without `n` gets its number, so that leaving out another does not look like a lost event.
@@ -100,8 +95,8 @@ Event with_numbered_responses(const Operations& all, EventIndex at) {
   if (all.requests[o].responses.size() == 0) return event;
   std::vector<Value> numbered;
   for (const WatchResponse& response : all.responses_of(all.requests[o]))
-    numbered.push_back(with_field(event.value.get("responses").as_list()[numbered.size()], "n", response.number));
-  event.value = with_field(event.value, "responses", Value::list(std::move(numbered)));
+    numbered.push_back(with_entry(event.value.get("responses").as_list()[numbered.size()], "n", response.number));
+  event.value = with_entry(event.value, "responses", Value::list(std::move(numbered)));
   return event;
 }
 
@@ -136,7 +131,7 @@ std::vector<Event> with_only(std::vector<Event> events, const std::vector<Messag
     if (events[i].f != "watch" || !list.is_list()) continue;
     std::vector<Value> kept;
     for (; next != messages.end() && next->first == i; ++next) kept.push_back(list.as_list()[next->second]);
-    events[i].value = with_field(events[i].value, messages_field(events[i]), Value::list(std::move(kept)));
+    events[i].value = with_entry(events[i].value, messages_field(events[i]), Value::list(std::move(kept)));
   }
   return events;
 }
@@ -203,7 +198,7 @@ std::vector<Event> excerpt_of(const Operations& all, const Counterexample& examp
                                    {"others_compact", example.scope.others_compact},
                                    {"partial", example.scope.is_partial}}),
               .time = history.time(*kept.begin())};
-  if (all.scope.values_repeat) begin.value = with_field(begin.value, "values_repeat", true);
+  if (all.scope.values_repeat) begin.value = with_entry(begin.value, "values_repeat", true);
   std::vector<Event> events{begin, begin};
   events.back().type = EventType::ok;
   std::vector<Message> messages;

@@ -13,17 +13,10 @@
 
 #include "fault_doubts.hpp"
 #include "fault_names.hpp"
+#include "value_parts.hpp"
 
 namespace faultline {
 namespace {
-
-std::string note_text(const Value& value) {
-  return value.is_string() || value.is_keyword() ? std::string(value.as_text()) : value.to_string();
-}
-
-std::span<const Value> note_list(const Value& value) {
-  return value.is_list() ? value.as_list() : std::span<const Value>();
-}
 
 std::int64_t note_number(const Value& value) {
   return value.is_integer() ? std::max<std::int64_t>(value.as_integer(), 0) : 0;
@@ -32,12 +25,7 @@ std::int64_t note_number(const Value& value) {
 // The map that describes the fault, wherever the note carries it.
 const Value& note_body(const Value& value) { return value.get("fault").is_map() ? value.get("fault") : value; }
 
-Value without_report(const Value& body) {
-  if (!body.is_map()) return body;
-  std::vector<Value::Entry> entries(body.as_map().begin(), body.as_map().end());
-  std::erase_if(entries, [](const Value::Entry& entry) { return entry.first == Value("done"); });
-  return Value::map(std::move(entries));
-}
+Value without_report(const Value& body) { return without_entry(body, "done"); }
 
 bool names_victims(const Value& fault) { return !fault.get("nodes").is_null() || !fault.get("grudge").is_null(); }
 
@@ -56,16 +44,16 @@ std::set<std::string> partition_victims(const FaultRecord& fault) {
 std::set<std::string> victim_names(const FaultRecord& fault) {
   if (!fault.grudge.empty()) return partition_victims(fault);
   std::set<std::string> names;
-  for (const Value& link : note_list(fault.parameter("links"))) {
-    if (link.is_pair()) names.insert(note_text(link.as_list()[1]));
+  for (const Value& link : items_in(fault.parameter("links"))) {
+    if (link.is_pair()) names.insert(bare_text(link.as_list()[1]));
   }
   // An action goes to only one of the nodes that it names.
-  for (const std::string& counter : {note_text(fault.parameter("name")), std::string("performed")}) {
-    for (const Value& node : note_list(fault.start.done.get(counter))) names.insert(note_text(node));
+  for (const std::string& counter : {bare_text(fault.parameter("name")), std::string("performed")}) {
+    for (const Value& node : items_in(fault.start.done.get(counter))) names.insert(bare_text(node));
   }
   if (!names.empty()) return names;
-  for (const Value& node : note_list(fault.resolved.get("nodes"))) {
-    if (fault.start.done.get("skipped").get(note_text(node)).is_null()) names.insert(note_text(node));
+  for (const Value& node : items_in(fault.resolved.get("nodes"))) {
+    if (fault.start.done.get("skipped").get(bare_text(node)).is_null()) names.insert(bare_text(node));
   }
   return names;
 }
@@ -79,9 +67,9 @@ class SampledRoles {
     for (const EventIndex note : history.notes()) {
       if (history.functions()[history.function(note)] != status) continue;
       const Value& sample = history.value(note);
-      const std::string role = sample.get("role").is_null() ? "" : note_text(sample.get("role"));
-      for (const Value& node : note_list(sample.get("nodes"))) {
-        auto& changes = changes_[note_text(node)];
+      const std::string role = sample.get("role").is_null() ? "" : bare_text(sample.get("role"));
+      for (const Value& node : items_in(sample.get("nodes"))) {
+        auto& changes = changes_[bare_text(node)];
         if (changes.empty() || changes.rbegin()->second != role)
           changes[Instant(Duration(note_number(sample.get("time"))))] = role;
       }
@@ -117,7 +105,7 @@ std::set<std::string> cluster_of(const History& history, const SampledRoles& rol
   for (const OperationIndex o :
        operations | std::views::take(next + nearby) | std::views::drop(next - std::min(next, nearby))) {
     const Value& node = history.operation_extra(o, "node");
-    if (history.outcome(o) != Outcome::fail && !node.is_null()) nodes.insert(note_text(node));
+    if (history.outcome(o) != Outcome::fail && !node.is_null()) nodes.insert(bare_text(node));
   }
   return nodes;
 }
@@ -174,7 +162,7 @@ class FaultNoteReader {
     step.completed = note;
     step.completed_at = history_.time(note);
     step.done = note_body(history_.value(note)).get("done");
-    if (const Value& error = history_.extra(note).get("error"); !error.is_null()) step.error = note_text(error);
+    if (const Value& error = history_.extra(note).get("error"); !error.is_null()) step.error = bare_text(error);
   }
 
   // A note that is no invocation may be the only one of its step.
@@ -235,7 +223,7 @@ class FaultNoteReader {
     const std::uint64_t decision = decision_of(note);
     const auto named = std::ranges::find_if(those.in_force, [&, fault = fault_in(note)](const FaultRecord* one) {
       if (decision != 0 && one->decision != 0) return one->decision == decision;
-      return !fault.is_null() && note_text(fault) != "all" && (fault == one->asked || fault == one->resolved);
+      return !fault.is_null() && bare_text(fault) != "all" && (fault == one->asked || fault == one->resolved);
     });
     const bool names_one = named != those.in_force.end();
     // The completion of a stop must not end a second fault of the same kind.
@@ -274,7 +262,7 @@ class FaultNoteReader {
       one->stop.completed = note;
       one->stop.completed_at = history_.time(note);
     }
-    for (const Value& stopped : note_list(history_.value(note).get("stopped"))) {
+    for (const Value& stopped : items_in(history_.value(note).get("stopped"))) {
       const auto [oldest, end] = healing_.equal_range(without_report(stopped));
       if (oldest != end) healing_.extract(oldest).mapped()->stop.done = stopped.get("done");
     }
@@ -345,9 +333,8 @@ std::vector<FaultRecord> fault_records(const History& history) {
   if (records.empty()) return records;
   const SampledRoles roles(history);
   for (FaultRecord& fault : records) {
-    const Value& grudge = fault.resolved.get("grudge");
-    for (const auto& [node, dropped] : grudge.is_map() ? grudge.as_map() : std::span<const Value::Entry>()) {
-      for (const Value& other : note_list(dropped)) fault.grudge[note_text(node)].insert(note_text(other));
+    for (const auto& [node, dropped] : entries_in(fault.resolved.get("grudge"))) {
+      for (const Value& other : items_in(dropped)) fault.grudge[bare_text(node)].insert(bare_text(other));
     }
     if (!fault.grudge.empty()) fault.cluster = cluster_of(history, roles, fault);
     for (const std::string& node : victim_names(fault)) fault.victims[node] = roles.at(node, fault.start.invoked_at);

@@ -7,6 +7,8 @@
 #include <map>
 #include <utility>
 
+#include "value_parts.hpp"
+
 namespace faultline {
 namespace {
 
@@ -19,10 +21,7 @@ struct RoleSample {
   Instant time = no_time;
 };
 
-std::string leader_name(const Value& name) {
-  if (name.is_null()) return {};
-  return name.is_string() || name.is_keyword() ? std::string(name.as_text()) : name.to_string();
-}
+std::string leader_name(const Value& name) { return name.is_null() ? "" : bare_text(name); }
 
 // JSON encoders of protocol buffers write 64-bit integers as text.
 std::optional<std::int64_t> term_in(const Value& value) {

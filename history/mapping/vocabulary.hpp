@@ -5,11 +5,12 @@
 #include <string>
 #include <string_view>
 
+#include "history/value_parts.hpp"
 #include "mapping.hpp"
 
 namespace faultline::mapped {
 
-inline bool is_word(const Value& value) { return value.is_string() || value.is_keyword(); }
+using faultline::is_word;
 // A value as a mapping spells it: a text, keyword or symbol without its marks, anything else as EDN.
 std::string word_of(const Value& value);
 // Whether the word of an entry, in which * stands for any text, matches the value.

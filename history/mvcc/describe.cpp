@@ -6,13 +6,12 @@
 
 #include "history/base/phrases.hpp"
 #include "operations.hpp"
+#include "value_parts.hpp"
 
 namespace faultline::mvcc {
 namespace {
 
 std::string bare(const Value& value) { return value.is_string() ? std::string(value.as_text()) : value.to_string(); }
-
-std::span<const Value> listed(const Value& list) { return list.is_list() ? list.as_list() : std::span<const Value>(); }
 
 // " at 17" if the object has the field, else nothing.
 std::string labelled(const Value& object, std::string_view field, std::string_view label) {
@@ -28,13 +27,13 @@ std::string step_text(std::string_view kind, const Value& step) {
 
 std::string transaction_text(const Operation& operation) {
   std::vector<std::string> parts;
-  for (const Value& condition : listed(operation.input.get("if"))) {
+  for (const Value& condition : items_in(operation.input.get("if"))) {
     parts.push_back("if " + bare(condition.get("key")) + labelled(condition, "mod", " mod ") +
                     labelled(condition, "version", " version "));
   }
   const bool took_else = operation.is_ok() && operation.output.get("succeeded") != Value(true);
   if (took_else) parts.emplace_back("false");
-  for (const Value& step : listed(operation.input.get(took_else ? "else" : "then"))) {
+  for (const Value& step : items_in(operation.input.get(took_else ? "else" : "then"))) {
     if (step.is_map() && !step.as_map().empty())
       parts.push_back(step_text(bare(step.as_map()[0].first), step.as_map()[0].second));
   }
@@ -42,7 +41,7 @@ std::string transaction_text(const Operation& operation) {
 }
 
 std::string response_text(const Value& response) {
-  const auto events = listed(response.get("events"));
+  const auto events = items_in(response.get("events"));
   if (events.empty()) {
     return labelled(response, "created", "created at ") + labelled(response, "progress", "progress ") +
            labelled(response, "compacted", "compacted ") + labelled(response, "due", "waited for ") +
@@ -54,13 +53,13 @@ std::string response_text(const Value& response) {
 
 std::string watch_text(const Operation& operation) {
   std::vector<std::string> asked, received;
-  for (const Value& request : listed(operation.input.get("requests"))) {
+  for (const Value& request : items_in(operation.input.get("requests"))) {
     const Value& create = request.get("create");
     asked.push_back(!create.is_null()                 ? keys_text(create) + labelled(create, "start", " from ")
                     : request.get("cancel").is_null() ? "ask for progress"
                                                       : "cancel");
   }
-  for (const Value& response : listed(operation.output.get("responses"))) received.push_back(response_text(response));
+  for (const Value& response : items_in(operation.output.get("responses"))) received.push_back(response_text(response));
   return "watch" + (asked.empty() ? "" : " " + join(asked, ", ")) +
          (received.empty() ? "" : " → " + join(received, ", "));
 }
@@ -91,7 +90,7 @@ std::string describe(const Operation& operation) {
                                                                          labelled(operation.input, "revision", " at ")
                                                                    : step_text(f, operation.input);
   if (operation.outcome == Outcome::fail) return asked + " refused" + labelled(operation.output, "refused", ": ");
-  const auto found = listed(operation.output.get("kvs"));
+  const auto found = items_in(operation.output.get("kvs"));
   const bool shows_one_value = found.size() == 1 && !found[0].get("value").is_null();
   const std::string seen = f != "range" || !operation.is_ok() ? ""
                            : shows_one_value                  ? bare(found[0].get("value")) + ", "

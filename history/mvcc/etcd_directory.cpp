@@ -10,6 +10,7 @@
 #include "json/json.hpp"
 #include "json/json_items.hpp"
 #include "records/etcd_report.hpp"
+#include "value_parts.hpp"
 
 namespace faultline {
 namespace {
@@ -19,9 +20,6 @@ using Entries = std::vector<Value::Entry>;
 // Go writes a zero value, or leaves the field out.
 std::int64_t go_number(const Value& field) { return field.is_integer() ? field.as_integer() : 0; }
 std::string go_text(const Value& field) { return std::string(field.is_string() ? field.as_text() : ""); }
-std::span<const Value> go_slice(const Value& field) {
-  return field.is_list() ? field.as_list() : std::span<const Value>();
-}
 
 // A report has values of 20 bytes or more as their FNV-1a hash, except in the puts of transactions.
 Value value_or_hash(const Value& field) {
@@ -78,8 +76,8 @@ Result<std::vector<ReportEntry>> objects_in(const std::string& path, std::string
 bool mentions_creations(const std::vector<ReportEntry>& watches) {
   const auto has_field = [](const Value& event) { return event.get("IsCreate").is_boolean(); };
   for (const ReportEntry& watch : watches) {
-    for (const Value& response : go_slice(watch.object.get("Responses"))) {
-      if (std::ranges::any_of(go_slice(response.get("Events")), has_field)) return true;
+    for (const Value& response : items_in(watch.object.get("Responses"))) {
+      if (std::ranges::any_of(items_in(response.get("Events")), has_field)) return true;
     }
   }
   return false;
@@ -100,7 +98,7 @@ class ReportConverter {
       is_whole |= revision == 1 || revision == 2;
       next_process_ = std::max(next_process_, go_number(operation.get("ClientId")) + 1);
       for (const char* branch : {"OperationsOnSuccess", "OperationsOnFailure"}) {
-        for (const Value& step : go_slice(operation.get("Input").get("Txn").get(branch))) {
+        for (const Value& step : items_in(operation.get("Input").get("Txn").get(branch))) {
           const Value& put = step.get("Put");
           if (go_number(put.get("LeaseID")) != 0)
             leases_[{put.get("Key"), value_or_hash(put.get("Value"))}] = put.get("LeaseID");
@@ -146,9 +144,9 @@ class ReportConverter {
     Value asked = Value::map(
         {{"stream", id}, {"requests", Value::list({Value::map({{"create", Value::map(std::move(create))}})})}});
     std::int64_t number = 0, began = 0;
-    for (const Value& response : go_slice(watch.get("Responses"))) {
+    for (const Value& response : items_in(watch.get("Responses"))) {
       std::vector<Value> events;
-      for (const Value& event : go_slice(response.get("Events"))) events.push_back(watch_event(event));
+      for (const Value& event : items_in(response.get("Events"))) events.push_back(watch_event(event));
       if (events.empty() && response.get("IsProgressNotify") != Value(true)) continue;
       Entries fields{{"watch", id}, {"n", number++}};
       events.empty() ? fields.emplace_back("progress", go_number(response.get("Revision")))
@@ -240,7 +238,7 @@ class ReportConverter {
 
   [[nodiscard]] Entries step_result(const Value& result, bool is_keys_only = false) const {
     std::vector<Value> kvs;
-    for (const Value& kv : go_slice(result.get("KVs"))) {
+    for (const Value& kv : items_in(result.get("KVs"))) {
       Entries fields = key_value(kv.get("Key"), kv, kv.get("ModRevision"));
       if (is_keys_only) std::erase(fields, Value::Entry("value", ""));
       kvs.push_back(Value::map(std::move(fields)));
@@ -288,7 +286,7 @@ class ReportConverter {
   // A range of keys without their values is left out.
   [[nodiscard]] Converted transaction(const Value& request, const Value& response) {
     std::vector<Value> conditions, results;
-    for (const Value& condition : go_slice(request.get("Conditions"))) {
+    for (const Value& condition : items_in(request.get("Conditions"))) {
       const std::int64_t version = go_number(condition.get("ExpectedVersion"));
       conditions.push_back(
           Value::map({{"key", go_text(condition.get("Key"))},
@@ -297,9 +295,9 @@ class ReportConverter {
     }
     Entries asked{{"if", Value::list(std::move(conditions))}};
     const bool took_else = response.get("Failure") == Value(true);
-    const auto answers = go_slice(response.get("Results"));
+    const auto answers = items_in(response.get("Results"));
     for (const bool is_else : {false, true}) {
-      const auto given = go_slice(request.get(is_else ? "OperationsOnFailure" : "OperationsOnSuccess"));
+      const auto given = items_in(request.get(is_else ? "OperationsOnFailure" : "OperationsOnSuccess"));
       std::vector<Value> steps;
       for (std::size_t i = 0; i < given.size(); ++i) {
         if (asks_for_keys_only(given[i])) {

@@ -14,6 +14,7 @@
 #include "mapping/vocabulary.hpp"
 #include "moments.hpp"
 #include "shown.hpp"
+#include "value_parts.hpp"
 
 namespace faultline {
 
@@ -279,7 +280,7 @@ namespace {
 
 // The first member of a map that has one of these names and is not nil; empty if there is none.
 std::string member_among(const Value& map, std::string_view names) {
-  for (const auto& [name, member] : map.is_map() ? map.as_map() : std::span<const Value::Entry>()) {
+  for (const auto& [name, member] : entries_in(map)) {
     if (mapped::is_word(name) && !member.is_null() && mapped::is_listed(names, mapped::squeezed(name.as_text())))
       return std::string(name.as_text());
   }
@@ -397,7 +398,7 @@ namespace {
 
 // What is left of a key without its type.
 std::string bare(const Value& key) {
-  if (key.is_string() || key.is_keyword()) return std::string(key.as_text());
+  if (is_word(key)) return std::string(key.as_text());
   if (key.is_tagged() && key.tagged_value().is_string()) return std::string(key.tagged_value().as_text());
   std::string text = key.to_string();
   if (key.is_real() && text.ends_with(".0")) text.resize(text.size() - 2);

@@ -3,16 +3,14 @@
 #include <algorithm>
 #include <array>
 
+#include "value_parts.hpp"
+
 namespace faultline {
 namespace {
 
 // Go writes a zero value, or leaves the field out.
 bool is_zero(const Value& field) {
   return field.is_null() || field == Value("") || field == Value(0) || field == Value(false);
-}
-
-std::span<const Value> items_of(const Value& list) {
-  return list.is_list() ? list.as_list() : std::span<const Value>();
 }
 
 // A long value is recorded by its hash.
@@ -50,14 +48,14 @@ class EtcdOperation {
 
   void add_range(const Value& range, const Value& result) {
     if (!is_answered_ || !result.is_map() || !is_zero(range.get("KeysOnly"))) return;
-    const auto found = items_of(result.get("KVs"));
+    const auto found = items_in(result.get("KVs"));
     for (const Value& pair : found) add("get", pair.get("Key"), true).result = stored_value(pair.get("Value"));
     if (found.empty() && is_zero(range.get("End"))) add("get", range.get("Start"), true);
   }
 
   void add_branch(const Value& steps) {
-    const auto results = items_of(output_.get("Txn").get("Results"));
-    for (std::size_t i = 0; i < items_of(steps).size(); ++i) {
+    const auto results = items_in(output_.get("Txn").get("Results"));
+    for (std::size_t i = 0; i < items_in(steps).size(); ++i) {
       const Value &step = steps.as_list()[i], &type = step.get("Type"), &put = step.get("Put");
       if (type == Value("range-operation") && i < results.size()) add_range(step.get("Range"), results[i]);
       if (type == Value("delete-operation")) add("delete", step.get("Delete").get("Key"), is_answered_);

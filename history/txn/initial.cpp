@@ -6,14 +6,13 @@
 #include <faultline/text.hpp>
 
 #include "steps.hpp"
+#include "value_parts.hpp"
 
 namespace faultline::txn {
 namespace {
 
 // JSON has only strings as keys of a map, so 1, "1" and :1 name the same key.
-std::string key_name(const Value& key) {
-  return key.is_string() || key.is_keyword() ? std::string(key.as_text()) : key.to_string();
-}
+std::string key_name(const Value& key) { return bare_text(key); }
 
 struct KeyUse {
   bool is_list = false, is_register = false;
@@ -39,8 +38,7 @@ std::map<Token, KeyUse> key_uses(const StepReader& reader) {
 Result<void> StepReader::apply_initial(const Value& initial) {
   if (initial.is_null()) return {};
   std::map<std::string, Value> by_name;
-  for (const auto& [key, value] : initial.is_map() ? initial.as_map() : std::span<const Value::Entry>())
-    by_name[key_name(key)] = value;
+  for (const auto& [key, value] : entries_in(initial)) by_name[key_name(key)] = value;
   std::unordered_map<Token, Initial> initials;
   for (const auto& [key, use] : key_uses(*this)) {
     const Value value = initial.is_map() ? by_name[key_name(value_of(key))] : initial;
@@ -54,8 +52,7 @@ Result<void> StepReader::apply_initial(const Value& initial) {
     }
     if (value.is_null() || !fits || (value.is_list() && value.as_list().empty())) continue;
     Initial& its = initials[key] = {value, token_of(value)};
-    for (const Value& element : value.is_list() ? value.as_list() : std::span<const Value>())
-      put_number(its.elements, token_of(element));
+    for (const Value& element : items_in(value)) put_number(its.elements, token_of(element));
   }
   if (initials.empty()) return {};
   std::vector<std::string_view> recorded;

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "drawing/draw.hpp"
+#include "history/value_parts.hpp"
 
 namespace faultline {
 
@@ -16,17 +17,8 @@ constexpr std::array<std::string_view, 7> packet_effects{"delay",   "jitter",  "
                                                          "reorder", "corrupt", "rate"};
 
 Value map_without(const Value& map, std::string_view name) {
-  std::vector<Value::Entry> entries;
-  for (const Value::Entry& entry : map.as_map()) {
-    if (entry.first != Value(name)) entries.push_back(entry);
-  }
-  return entries.empty() ? Value() : Value::map(std::move(entries));
-}
-
-Value map_with(const Value& map, std::string_view name, Value value) {
-  std::vector<Value::Entry> entries(map.as_map().begin(), map.as_map().end());
-  entries.emplace_back(name, std::move(value));
-  return Value::map(std::move(entries));
+  const Value rest = without_entry(map, name);
+  return rest.as_map().empty() ? Value() : rest;
 }
 
 Value list_without(const Value& list, std::size_t index) {
@@ -103,7 +95,7 @@ void fewer_parameters(const Fault& fault, Variants& variants) {
     const Value& list = fault.parameters.get(name);
     for (std::size_t i = 0; list.is_list() && list.as_list().size() > 1 && i < list.as_list().size(); ++i) {
       Fault changed = fault;
-      changed.parameters = map_with(fault.parameters, name, list_without(list, i));
+      changed.parameters = with_entry(fault.parameters, name, list_without(list, i));
       variants.add(std::move(changed));
     }
   }
@@ -113,7 +105,7 @@ void fewer_parameters(const Fault& fault, Variants& variants) {
     Fault changed = fault;
     const Value fewer = map_without(clients, node.as_text());
     changed.parameters =
-        fewer.is_null() ? map_without(fault.parameters, "clients") : map_with(fault.parameters, "clients", fewer);
+        fewer.is_null() ? map_without(fault.parameters, "clients") : with_entry(fault.parameters, "clients", fewer);
     if (!changed.parameters.is_null() || !changed.grudge.empty()) variants.add(std::move(changed));
   }
 }
@@ -197,12 +189,12 @@ std::optional<Decision> without_node(const Decision& decision, const NodeName& n
     if (!list.is_list()) continue;
     const Value fewer = items_without(list, node);
     emptied = emptied || fewer.as_list().empty();
-    fault.parameters = map_with(fault.parameters, name, fewer);
+    fault.parameters = with_entry(fault.parameters, name, fewer);
   }
   if (const Value& clients = decision.fault.parameters.get("clients"); clients.is_map()) {
     const Value fewer = map_without(clients, node);
     fault.parameters =
-        fewer.is_null() ? map_without(fault.parameters, "clients") : map_with(fault.parameters, "clients", fewer);
+        fewer.is_null() ? map_without(fault.parameters, "clients") : with_entry(fault.parameters, "clients", fewer);
     emptied = emptied || (fewer.is_null() && fault.grudge.empty() && fault.parameters.get("shape").is_null());
   }
   if (emptied) return std::nullopt;

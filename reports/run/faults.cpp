@@ -12,15 +12,12 @@
 
 #include "history/base/long_durations.hpp"
 #include "history/faults/leaders.hpp"
+#include "history/value_parts.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {
 
 namespace {
-
-std::string name_of(const Value& value) {
-  return value.is_string() || value.is_keyword() ? std::string(value.as_text()) : value.to_string();
-}
 
 // "n1 | n2 n3" when the nodes fall apart into groups, else empty.
 std::string groups_text(const FaultRecord& fault) {
@@ -94,7 +91,7 @@ std::string packet_effects(const Value& parameters) {
   std::string text;
   for (const char* name : {"delay", "jitter", "loss", "duplicate", "reorder", "corrupt", "rate"}) {
     if (const Value& amount = parameters.get(name); !amount.is_null())
-      text += fmt::format("{}{} {}", text.empty() ? "" : ", ", name, outside(name_of(amount), 12));
+      text += fmt::format("{}{} {}", text.empty() ? "" : ", ", name, outside(bare_text(amount), 12));
   }
   return text;
 }
@@ -192,9 +189,8 @@ const char* cut_label(Cut cut) {
 
 std::set<std::string> restarted_for_clocks(const Value& report_of_healing) {
   std::set<std::string> nodes;
-  const Value& errors = report_of_healing.get("clocks");
-  for (const auto& [node, error] : errors.is_map() ? errors.as_map() : std::span<const Value::Entry>()) {
-    if (error.is_null()) nodes.insert(name_of(node));
+  for (const auto& [node, error] : entries_in(report_of_healing.get("clocks"))) {
+    if (error.is_null()) nodes.insert(bare_text(node));
   }
   return nodes;
 }
@@ -243,7 +239,7 @@ bool overlaps(const History& history, const FaultBand& band, OperationIndex oper
 std::string fault_phase(const History& history, const std::vector<FaultBand>& bands, OperationIndex operation) {
   if (operation == none || operation >= history.operation_count()) return {};
   const Value& node = history.operation_extra(operation, "node");
-  const std::string node_name = node.is_null() ? std::string() : name_of(node);
+  const std::string node_name = node.is_null() ? std::string() : bare_text(node);
   const EventIndex began = history.invoked(operation);
   const auto since = [&](EventIndex event) -> std::optional<Duration> {
     const Instant a = history.time(event);

@@ -12,6 +12,7 @@
 
 #include "goal_list.hpp"
 #include "history/stored_fields.hpp"
+#include "history/value_parts.hpp"
 #include "stored/goals.hpp"
 #include "stored/verdict.hpp"
 #include "words.hpp"
@@ -19,7 +20,6 @@
 namespace faultline {
 
 using stored_fields::as_string;
-using stored_fields::items_in;
 
 namespace {
 
@@ -35,8 +35,7 @@ class ErrorCounts {
   void add(const Value& error) {
     constexpr std::size_t most_kept = 100, longest = 160;
     if (error.is_null()) return;
-    const bool is_text = error.is_string() || error.is_keyword();
-    std::string text = clip(is_text ? std::string(error.as_text()) : error.to_string(), longest);
+    std::string text = clip(bare_text(error), longest);
     if (counts_.size() < most_kept || counts_.contains(text)) ++counts_[std::move(text)];
   }
   [[nodiscard]] std::string most_frequent(const std::string& otherwise) const {

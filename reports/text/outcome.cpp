@@ -15,7 +15,6 @@
 namespace faultline {
 
 using stored_fields::as_string;
-using stored_fields::items_in;
 
 namespace {
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <functional>
 
+#include "history/value_parts.hpp"
+
 namespace faultline::service {
 namespace {
 
@@ -14,10 +16,8 @@ bool is_among(FaultKind kind, std::initializer_list<FaultKind> kinds) { return s
 // The texts of a list, or the keys of a map.
 NodeNames names_in(const Value& names) {
   NodeNames all;
-  for (const Value& name : names.is_list() ? names.as_list() : std::span<const Value>())
-    all.emplace_back(name.as_text());
-  for (const auto& entry : names.is_map() ? names.as_map() : std::span<const Value::Entry>())
-    all.emplace_back(entry.first.as_text());
+  for (const Value& name : items_in(names)) all.emplace_back(name.as_text());
+  for (const auto& entry : entries_in(names)) all.emplace_back(entry.first.as_text());
   return all;
 }
 
@@ -146,8 +146,7 @@ void FaultState::see_stop(const Event& note, FaultKind kind) {
 void FaultState::see_healing(const Event& note) {
   for (ActiveFault& fault : active_) fault.is_stopping = true;
   if (note.type == EventType::invoke) return;
-  const Value& stopped = note.value.get("stopped");
-  for (const Value& fault : stopped.is_list() ? stopped.as_list() : std::span<const Value>())
+  for (const Value& fault : items_in(note.value.get("stopped")))
     see_aftermath(fault, fault_kind_named(fault.get("kind").as_text()), note.time);
   for (const ActiveFault& fault : std::exchange(active_, {})) grant_grace(fault, note.time);
   has_unhealed_fault_ = !note.error().is_null();
