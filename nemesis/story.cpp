@@ -7,21 +7,12 @@
 
 #include "drawing/draw.hpp"
 #include "history/base/long_durations.hpp"
+#include "history/base/phrases.hpp"
 #include "strict.hpp"
 
 namespace faultline {
 
 namespace {
-
-// "n1", "n1 and n2", "n1, n2 and n3".
-std::string listed(const std::vector<std::string>& words) {
-  std::string text;
-  for (std::size_t i = 0; i < words.size(); ++i) {
-    if (i > 0) text += i + 1 == words.size() ? " and " : ", ";
-    text += words[i];
-  }
-  return text;
-}
 
 std::string text_of(const Value& value) {
   if (value.is_real()) return fmt::format("{:.4g}", value.as_real());
@@ -41,11 +32,11 @@ std::string ordinal(std::uint64_t n) {
 std::string whom(const Fault& fault) {
   std::vector<std::string> names;
   for (const NodeName& node : fault.nodes) names.push_back(escape_controls(clip(node, 40)));
-  if (!names.empty()) return listed(names);
+  if (!names.empty()) return join_as_prose(names);
   const Value& target = fault.parameters.get("target");
   if (target.is_list()) {
     for (const Value& node : target.as_list()) names.push_back(text_of(node));
-    return listed(names);
+    return join_as_prose(names);
   }
   const std::string word = text_of(target);
   if (word == "primaries" || word == "leader") return "the leader";
@@ -69,7 +60,7 @@ std::string links_text(const Value& links) {
     if (link.is_pair())
       words.push_back(fmt::format("{} to {}", text_of(link.as_list()[0]), text_of(link.as_list()[1])));
   }
-  return listed(words);
+  return join_as_prose(words);
 }
 
 // --- kinds -----------------------------------------------------------------------------------------------------------
@@ -80,9 +71,9 @@ std::string clients_text(const Value& clients) {
   for (const auto& [node, names] : clients.as_map()) {
     std::vector<std::string> of_node;
     for (const Value& name : names.as_list()) of_node.push_back(text_of(name));
-    words.push_back(fmt::format("{} from {}", listed(of_node), text_of(node)));
+    words.push_back(fmt::format("{} from {}", join_as_prose(of_node), text_of(node)));
   }
-  return listed(words);
+  return join_as_prose(words);
 }
 
 // Who hears nothing from whom; who is cut off both ways from the same nodes is told so.
@@ -110,19 +101,18 @@ std::string grudge_text(const Grudge& grudge) {
         one.push_back(from);
       }
     }
-    if (!both.empty()) parts.push_back(fmt::format("{} is cut off from {}", node, listed(both)));
+    if (!both.empty()) parts.push_back(fmt::format("{} is cut off from {}", node, join_as_prose(both)));
     if (one.empty()) continue;
     const auto same =
-        std::find_if(deaf.begin(), deaf.end(), [&](const auto& each) { return each.first == listed(one); });
-    same == deaf.end() ? deaf.push_back({listed(one), {node}}) : same->second.push_back(node);
+        std::find_if(deaf.begin(), deaf.end(), [&](const auto& each) { return each.first == join_as_prose(one); });
+    same == deaf.end() ? deaf.push_back({join_as_prose(one), {node}}) : same->second.push_back(node);
   }
   for (auto& [from, nodes] : deaf) {
     std::sort(nodes.begin(), nodes.end());
-    parts.push_back(fmt::format("{} {} nothing from {}", listed(nodes), nodes.size() == 1 ? "hears" : "hear", from));
+    parts.push_back(
+        fmt::format("{} {} nothing from {}", join_as_prose(nodes), nodes.size() == 1 ? "hears" : "hear", from));
   }
-  std::string text;
-  for (const std::string& part : parts) text += (text.empty() ? "" : "; ") + part;
-  return text;
+  return join(parts, "; ");
 }
 
 std::string partition_text(const Fault& fault) {
@@ -180,7 +170,7 @@ std::string packet_text(const Fault& fault) {
   const std::string where = p.get("links").is_list()   ? "from " + links_text(p.get("links"))
                             : p.get("pairs").is_null() ? "of " + whom(fault)
                                                        : fmt::format("on {} links", text_of(p.get("pairs")));
-  return fmt::format("packets {} are {}", where, listed(effects));
+  return fmt::format("packets {} are {}", where, join_as_prose(effects));
 }
 
 std::string clog_text(const Fault& fault) {
@@ -192,7 +182,7 @@ std::string clog_text(const Fault& fault) {
         nodes.push_back(fmt::format("{} from {} to {}", text_of(clog.get("node")), text_of(clog.get("from")),
                                     text_of(clog.get("to"))));
     }
-    return "links are held back, node by node" + (nodes.empty() ? std::string() : ": " + listed(nodes));
+    return "links are held back, node by node" + (nodes.empty() ? std::string() : ": " + join_as_prose(nodes));
   }
   if (p.get("links").is_list())
     return fmt::format("packets from {} are held back, and delivered late", links_text(p.get("links")));
@@ -324,22 +314,10 @@ std::string healed(const Fault& fault, Duration began) {
   return {};
 }
 
-// Controls spelled out; backslashes stay, for what a system says is quoted already.
-std::string harmless(std::string_view text) {
-  std::string out;
-  for (std::size_t at = 0; at <= text.size();) {
-    const std::size_t end = std::min(text.find('\\', at), text.size());
-    out += escape_controls(text.substr(at, end - at));
-    if (end < text.size()) out += '\\';
-    at = end + 1;
-  }
-  return out;
-}
-
 std::string told(Instant time, std::string_view text) {
   std::string sentence(text);
   while (!sentence.empty() && (sentence.back() == '.' || sentence.back() == '\n')) sentence.pop_back();
-  return fmt::format("{}. ({})", harmless(clip(sentence, 300)), to_text(time.time_since_epoch()));
+  return fmt::format("{}. ({})", escape_all_but_backslashes(clip(sentence, 300)), to_text(time.time_since_epoch()));
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -19,11 +20,7 @@ inline std::string in_quotes(std::string_view text) { return "'" + escape_contro
 // What stands where something else was expected, as the file has it.
 inline std::string found(const Value& value) { return value.is_null() ? "nothing" : clip(to_json(value), 80); }
 
-inline std::string joined(std::span<const std::string_view> words) {
-  std::string all;
-  for (const std::string_view word : words) all += (all.empty() ? "" : ", ") + std::string(word);
-  return all;
-}
+inline std::string joined(std::span<const std::string_view> words) { return fmt::to_string(fmt::join(words, ", ")); }
 
 // "unknown shape 'brige'" with the nearest known word, or all of them, as remedy.
 inline Error unknown_word(std::string_view what, std::string_view word, std::span<const std::string_view> known) {

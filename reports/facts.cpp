@@ -10,6 +10,7 @@
 
 #include "conclusion.hpp"
 #include "history/base/held_faults.hpp"
+#include "history/base/phrases.hpp"
 #include "isolation.hpp"
 #include "pictures/chart_axis.hpp"
 #include "properties/program_properties.hpp"
@@ -25,14 +26,6 @@ namespace {
 
 void add(std::vector<Fact>& list, std::string label, std::string value) {
   if (!value.empty()) list.push_back({std::move(label), std::move(value)});
-}
-
-std::string joined(const std::vector<std::string>& parts, std::string_view separator) {
-  std::string text;
-  for (const std::string& part : parts) {
-    if (!part.empty()) text += (text.empty() ? std::string() : std::string(separator)) + part;
-  }
-  return text;
 }
 
 std::string lookup(const std::map<std::string, std::string>& map, const std::string& name) {
@@ -57,7 +50,7 @@ std::string search_text(const ReportInput& input) {
   if (verdict.cost.time > Duration::zero()) parts.push_back(to_text(verdict.cost.time));
   if (verdict.cost.peak_bytes > 0) parts.push_back(bytes_text(verdict.cost.peak_bytes));
   if (input.certificate_verified) parts.emplace_back("certificate verified");
-  return joined(parts, " · ");
+  return join_non_empty(parts, " · ");
 }
 
 // How far the search came on the first key it left undecided.
@@ -79,7 +72,7 @@ std::string operations_text(const ReportInput& input, const Anomaly* anomaly) {
 
 void add_origin(std::vector<Fact>& list, const ReportInput& input) {
   if (input.run && input.properties.empty()) add(list, "effect", outside(input.run->remarks.effect));
-  if (input.properties.empty()) add(list, "excused", joined(excused_failures(*input.history), " · "));
+  if (input.properties.empty()) add(list, "excused", join_non_empty(excused_failures(*input.history), " · "));
   if (const auto nodes = restarted_for_clocks(*input.history); !nodes.empty())
     add(list, "final healing", "restarted " + node_names(nodes) + ", since a monotonic clock cannot be set back");
   add(list, "faults held back", held_faults_text(input));
@@ -111,14 +104,14 @@ std::string roles_before(const History& history, Instant time) {
   std::vector<std::string> roles;
   roles.reserve(last.size());
   for (const auto& [node, status] : last) roles.push_back(outside(node + " " + status.to_string(), 80));
-  return joined(roles, " · ");
+  return join_non_empty(roles, " · ");
 }
 
 std::vector<Fact> node_facts(const ReportInput& input, const Finding& finding) {
   std::vector<Fact> list;
   add(list, "class", outside(finding.detector) + (finding.count > 1 ? ", " + counted(finding.count, "time") : ""));
   add(list, "cause", cause_beyond_class(finding));
-  add(list, finding.nodes.size() > 1 ? "nodes" : "node", outside(joined(finding.nodes, ", ")));
+  add(list, finding.nodes.size() > 1 ? "nodes" : "node", outside(join_non_empty(finding.nodes, ", ")));
   add(list, "when", moment_text(input, finding.time));
   const bool knows_all_faults = finding.detector != "lost-write" && !finding.is_of_program();
   add(list, "fault before", finding.fault_before.empty() && knows_all_faults ? "none" : finding.fault_before);
@@ -198,7 +191,7 @@ std::vector<Fact> configuration(const ReportInput& input) {
     add(list, "run", outside(run.directory));
     add(list, "target", target_text(run));
     add(list, "workload", outside(run.workload));
-    add(list, "nemesis", nemesis.empty() ? "none" : joined(nemesis, ", "));
+    add(list, "nemesis", nemesis.empty() ? "none" : join_non_empty(nemesis, ", "));
     add(list, "nodes", run.nodes > 0 ? fmt::format("{}", run.nodes) : "");
     add(list, "concurrency", run.concurrency > 0 ? fmt::format("{}", run.concurrency) : "");
     // Most systems do not tell their clients who leads, so a count of 0 says nothing.
@@ -239,11 +232,11 @@ std::string scope(const ReportInput& input) {
     if (input.run->nodes > 0) parts.push_back(counted(input.run->nodes, "node"));
     std::vector<std::string> nemesis;
     for (const std::string& name : input.run->nemesis) nemesis.push_back(outside(name, 40));
-    parts.push_back(joined(nemesis, " + "));
+    parts.push_back(join_non_empty(nemesis, " + "));
   } else {
     parts.push_back(outside(input.source, 80));
   }
-  return joined(parts, " · ");
+  return join_non_empty(parts, " · ");
 }
 
 std::vector<std::string> subject(const ReportInput& input) {

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <span>
 
+#include "history/base/phrases.hpp"
 #include "history/raft/raft_rules.hpp"
 #include "run/member_notes.hpp"
 #include "words.hpp"
@@ -197,9 +197,7 @@ std::string finding_title(std::string_view finding_class, std::string_view cause
   }
   if (kind.starts_with("not-")) return "The operations are not " + outside(kind.substr(4));
   if (!kind.starts_with("I:")) return "The history has an anomaly: " + outside(kind);
-  std::string invariant = class_text(kind);
-  invariant.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(invariant.front())));
-  return invariant;
+  return capitalised(class_text(kind));
 }
 
 std::string finding_title(const CampaignFinding& finding) {

@@ -13,6 +13,7 @@
 #include <set>
 
 #include "finding_title.hpp"
+#include "history/base/phrases.hpp"
 #include "history/raft/raft_rules.hpp"
 #include "isolation.hpp"
 #include "properties/deployment_words.hpp"
@@ -42,11 +43,6 @@ std::string_view built_in_model(const ReportInput& input) {
 bool has_no_clients(const ReportInput& input) { return built_in_model(input) == "none"; }
 bool is_of_library(const ReportInput& input) {
   return input.test_command || (input.verdict && input.verdict->custom_model);
-}
-
-std::string capitalised(std::string text) {
-  if (!text.empty() && text[0] >= 'a' && text[0] <= 'z') text[0] = static_cast<char>(text[0] - 'a' + 'A');
-  return text;
 }
 
 // "The search stopped at the time limit (30 s; raise it with --time-limit)".

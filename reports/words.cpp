@@ -11,6 +11,7 @@
 #include <cmath>
 #include <utility>
 
+#include "history/base/phrases.hpp"
 #include "history/mvcc/operations.hpp"
 
 namespace faultline::reports {
@@ -34,16 +35,7 @@ std::uint32_t character_code(std::string_view character) {
 
 }  // namespace
 
-std::string harmless(std::string_view text) {
-  std::string out;
-  while (true) {
-    const std::size_t backslash = text.find('\\');
-    out += escape_controls(text.substr(0, backslash));
-    if (backslash == std::string_view::npos) return out;
-    out += '\\';
-    text.remove_prefix(backslash + 1);
-  }
-}
+std::string harmless(std::string_view text) { return escape_all_but_backslashes(text); }
 
 std::string cut(std::string_view text, std::size_t limit) {
   if (text.size() <= limit) return std::string(text);

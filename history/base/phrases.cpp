@@ -1,5 +1,7 @@
 #include "phrases.hpp"
 
+#include <faultline/text.hpp>
+
 #include <algorithm>
 
 namespace faultline {
@@ -18,6 +20,36 @@ std::string join(const std::vector<std::string>& items, std::string_view separat
   std::string out;
   for (const std::string& item : items) out += (out.empty() ? "" : std::string(separator)) + item;
   return out;
+}
+
+std::string join_non_empty(std::vector<std::string> items, std::string_view separator) {
+  std::erase(items, "");
+  return join(items, separator);
+}
+
+std::string join_as_prose(const std::vector<std::string>& items, std::string_view last_separator) {
+  std::string text;
+  for (std::size_t i = 0; i < items.size(); ++i) {
+    if (i > 0) text += i + 1 == items.size() ? last_separator : ", ";
+    text += items[i];
+  }
+  return text;
+}
+
+std::string capitalised(std::string text) {
+  if (!text.empty() && text[0] >= 'a' && text[0] <= 'z') text[0] = static_cast<char>(text[0] - 'a' + 'A');
+  return text;
+}
+
+std::string escape_all_but_backslashes(std::string_view text) {
+  std::string out;
+  while (true) {
+    const std::size_t backslash = text.find('\\');
+    out += escape_controls(text.substr(0, backslash));
+    if (backslash == std::string_view::npos) return out;
+    out += '\\';
+    text.remove_prefix(backslash + 1);
+  }
 }
 
 std::string without_nuls(std::string_view text) {

@@ -6,6 +6,8 @@
 #include <faultline/node_cause.hpp>
 #include <faultline/text.hpp>
 
+#include "history/base/phrases.hpp"
+
 namespace faultline::causes {
 namespace {
 
@@ -233,11 +235,7 @@ std::string masked(std::string_view text, const std::vector<std::string>& node_n
 
 std::string shortened(std::string_view text, std::size_t limit) {
   // Backslashes stay as they are, so that a cause does not change when it is read again.
-  std::string line = escape_controls(before(text, "\\"));
-  while (has(text, "\\")) {
-    text = after(text, "\\");
-    line += "\\" + escape_controls(before(text, "\\"));
-  }
+  std::string line = escape_all_but_backslashes(text);
   if (line.size() <= limit) return line;
   const std::string gap = "…";
   const auto is_inside_character = [&line](std::size_t at) { return (line[at] & 0xc0) == 0x80; };

@@ -41,10 +41,8 @@ std::string deployment_sentence(const ReportInput& input) {
   if (passed_row(input, "replicas") != nullptr) parts.emplace_back("the members agree");
   if (const Property* outage = deployment_row(input, "outage"))
     parts.push_back("longest outage " + to_text(outage->slowest));
-  std::string text = join(parts, "; ");
-  if (text.empty()) return text;
-  if (text[0] >= 'a' && text[0] <= 'z') text[0] = static_cast<char>(text[0] - 'a' + 'A');
-  return text + ".";
+  const std::string text = join(parts, "; ");
+  return text.empty() ? text : capitalised(text) + ".";
 }
 
 }  // namespace faultline::reports

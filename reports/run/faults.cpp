@@ -11,6 +11,7 @@
 #include <faultline/time.hpp>
 
 #include "history/base/long_durations.hpp"
+#include "history/base/phrases.hpp"
 #include "history/faults/leaders.hpp"
 #include "history/value_parts.hpp"
 #include "words.hpp"
@@ -205,12 +206,9 @@ std::set<std::string> restarted_for_clocks(const History& history) {
 }
 
 std::string node_names(const std::set<std::string>& nodes) {
-  std::string text;
-  for (const std::string& node : nodes) {
-    if (node != *nodes.begin()) text += node == *nodes.rbegin() ? " and " : ", ";
-    text += outside(node, 80);
-  }
-  return cut(text);
+  std::vector<std::string> names;
+  for (const std::string& node : nodes) names.push_back(outside(node, 80));
+  return cut(join_as_prose(names));
 }
 
 std::vector<FaultBand> fault_bands(const History& history) {

@@ -13,6 +13,7 @@
 #include <faultline/text.hpp>
 
 #include "faults.hpp"
+#include "history/base/phrases.hpp"
 #include "member_notes.hpp"
 #include "run_account.hpp"
 #include "words.hpp"
@@ -36,9 +37,7 @@ bool varies_between_runs(std::string_view word) {
 
 // "n2", or "n1, n2 and n3".
 std::string node_list(const std::vector<std::string>& nodes) {
-  std::string text;
-  for (std::size_t i = 0; i < nodes.size(); ++i)
-    text += (i == 0 ? "" : i + 1 == nodes.size() ? " and " : ", ") + nodes[i];
+  const std::string text = join_as_prose(nodes);
   return text.empty() ? "a node" : reports::outside(text);
 }
 

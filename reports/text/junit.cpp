@@ -10,6 +10,7 @@
 
 #include "conclusion.hpp"
 #include "escapes.hpp"
+#include "history/base/phrases.hpp"
 #include "prefix_lines.hpp"
 #include "properties/property_list.hpp"
 #include "run/goal_list.hpp"
@@ -32,12 +33,7 @@ std::string class_name(const ReportInput& input) {
 // Keeps the line breaks of a text made of lines, each of them harmless.
 std::string xml_lines(std::string_view text) {
   std::string out;
-  while (!text.empty()) {
-    const std::size_t end = text.find('\n');
-    out += xml(text.substr(0, end)) + "\n";
-    if (end == std::string_view::npos) break;
-    text.remove_prefix(end + 1);
-  }
+  for (const std::string& line : split(text, '\n')) out += xml(line) + "\n";
   return out;
 }
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "explain/facts.hpp"
+#include "history/base/phrases.hpp"
 #include "models/kv_register.hpp"
 #include "register/prices/refuter.hpp"
 
@@ -66,12 +67,9 @@ const Value& stored_by(const Call& call) { return call.f == "cas" ? call.input.a
 std::string any_of_values(const std::vector<Value>& values) {
   constexpr std::size_t most_named = 6;
   if (values.size() > most_named) return fmt::format("one of {} values", values.size());
-  std::string text;
-  for (std::size_t i = 0; i < values.size(); ++i) {
-    if (i > 0) text += i + 1 == values.size() ? " or " : ", ";
-    text += shown(values[i]);
-  }
-  return text;
+  std::vector<std::string> texts;
+  for (const Value& value : values) texts.push_back(shown(value));
+  return join_as_prose(texts, " or ");
 }
 
 std::string alternation_sentence(const Facts& facts, const std::vector<Value>& values, std::size_t timeouts,

@@ -79,11 +79,6 @@ std::string test_phrase(const ComposedEpisode& episode) {
   return test ? fmt::format("the test \"{}\" ({})", test.value()->title, name) : "the test " + name;
 }
 
-std::string joined_phrases(std::vector<std::string> phrases, std::string_view separator) {
-  std::erase(phrases, "");
-  return join(phrases, separator);
-}
-
 std::string walk_phrase(const ComposedEpisode& episode) {
   std::vector<std::string> phrases;
   for (const std::string& text : episode.walk) {
@@ -91,7 +86,7 @@ std::string walk_phrase(const ComposedEpisode& episode) {
     phrases.push_back(step ? suite::phrase_of(step.value()) : text);
   }
   phrases.push_back(restart_phrase(episode));
-  return (episode.test.empty() ? "" : "with " + test_phrase(episode) + ": ") + joined_phrases(phrases, ", then ");
+  return (episode.test.empty() ? "" : "with " + test_phrase(episode) + ": ") + join_non_empty(phrases, ", then ");
 }
 
 }  // namespace
@@ -108,17 +103,17 @@ std::string episode_headline(const ComposedEpisode& episode) {
 
 std::string episode_sentence(const ComposedEpisode& episode) {
   if (!episode.walk.empty()) return walk_phrase(episode);
-  if (!episode.test.empty()) return joined_phrases({test_phrase(episode), restart_phrase(episode)}, ", then ");
+  if (!episode.test.empty()) return join_non_empty({test_phrase(episode), restart_phrase(episode)}, ", then ");
   const bool commands_first = episode.command_at == ComposedEpisode::Timing::before;
   const bool wakes_cut_off = episode.wake == ComposedEpisode::Wake::cut_off;
-  std::string steps = joined_phrases({commands_first ? command_phrase(episode) : "", absence_phrase(episode),
+  std::string steps = join_non_empty({commands_first ? command_phrase(episode) : "", absence_phrase(episode),
                                       commands_first ? "" : command_phrase(episode), sequel_phrase(episode),
                                       wakes_cut_off ? "the absent node wakes behind a partition" : "",
                                       strike_phrase(episode), restart_phrase(episode)},
                                      ", then ");
   if (steps.empty()) steps = "clients write and read";
   const std::string circumstances =
-      joined_phrases({condition_phrase(episode),
+      join_non_empty({condition_phrase(episode),
                       phrase_for<ComposedEpisode::Load::burst>(episode.load, "", "few requests", "silent clients",
                                                                "a burst of writes"),
                       phrase_for<ComposedEpisode::Preload::rollover>(episode.preload, "", "large files")},

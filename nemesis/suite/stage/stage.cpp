@@ -24,10 +24,7 @@ bool agrees_with(const NodeStatus& sender, const Message& message) {
 
 std::string listed(Nodes nodes) {
   std::ranges::sort(nodes);
-  if (nodes.size() < 2) return join(nodes, "");
-  const NodeName last = nodes.back();
-  nodes.pop_back();
-  return join(nodes, ", ") + " and " + last;
+  return join_as_prose(nodes);
 }
 
 std::string several(int count, std::string_view noun) {
