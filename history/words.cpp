@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "bytes/unicode.hpp"
+#include "history/base/sha256.hpp"
 
 namespace faultline {
 
@@ -37,15 +38,7 @@ bool is_escaped_or_word(std::string_view key) {
 bool is_escaped(std::string_view key) { return key.starts_with("$$") && is_escaped_or_word(key); }
 
 std::string to_hex(std::string_view bytes) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string out;
-  out.reserve(bytes.size() * 2);
-  for (const char c : bytes) {
-    const auto byte = static_cast<unsigned char>(c);
-    out += digits[byte >> 4];
-    out += digits[byte & 0xf];
-  }
-  return out;
+  return hexadecimal({reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size()});
 }
 
 std::optional<std::string> from_hex(std::string_view digits) {

@@ -2,34 +2,18 @@
 
 #include <faultline/assert.hpp>
 #include <faultline/formats.hpp>
-#include <faultline/text.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cmath>
 
+#include "history/bytes/unicode.hpp"
+#include "words.hpp"
+
 namespace faultline::reports {
 
 namespace {
-
-// Valid UTF-8 of 2 to 4 bytes at the front is found by asking escape_controls whether it leaves it, spells it out or
-// breaks it up.
-std::size_t sequence_length(std::string_view bytes) {
-  const auto lead = static_cast<unsigned char>(bytes.front());
-  const std::size_t length = lead >= 0xf0 ? 4 : lead >= 0xe0 ? 3 : 2;
-  const bool broken = bytes.size() < length || escape_controls(bytes.substr(0, length)).starts_with("\\x");
-  // C1 controls are the one well-formed thing that is spelled \xNN.
-  const bool c1 = lead == 0xc2 && bytes.size() >= 2 && static_cast<unsigned char>(bytes[1]) >= 0x80 &&
-                  static_cast<unsigned char>(bytes[1]) < 0xa0;
-  return broken && !c1 ? 0 : length;
-}
-
-std::uint32_t decoded(std::string_view sequence) {
-  std::uint32_t code = static_cast<unsigned char>(sequence.front()) & (0x7fU >> sequence.size());
-  for (const char c : sequence.substr(1)) code = code << 6 | (static_cast<unsigned char>(c) & 0x3fU);
-  return code;
-}
 
 bool must_escape(std::uint32_t code) {
   return (code >= 0x7f && code < 0xa0) || code == 0x061c || code == 0x200e || code == 0x200f ||
@@ -64,14 +48,14 @@ std::string escaped(std::string_view bytes, bool is_json) {
       bytes.remove_prefix(1);
       continue;
     }
-    const std::size_t length = sequence_length(bytes);
+    const std::size_t length = utf8_length(bytes);
     if (length == 0) {
       out += fmt::format("\\\\x{:02x}", static_cast<unsigned char>(c));
       bytes.remove_prefix(1);
       continue;
     }
     const std::string_view sequence = bytes.substr(0, length);
-    const std::uint32_t code = decoded(sequence);
+    const std::uint32_t code = character_code(sequence);
     out += must_escape(code) ? fmt::format("\\u{:04x}", code) : std::string(sequence);
     bytes.remove_prefix(length);
   }

@@ -25,6 +25,8 @@ std::size_t character_length(std::string_view text) {
   return std::min(length, text.size());
 }
 
+}  // namespace
+
 std::uint32_t character_code(std::string_view character) {
   const auto lead = static_cast<unsigned char>(character.front());
   if (character.size() == 1) return lead;
@@ -32,8 +34,6 @@ std::uint32_t character_code(std::string_view character) {
   for (const char c : character.substr(1)) code = code << 6 | (static_cast<unsigned char>(c) & 0x3fU);
   return code;
 }
-
-}  // namespace
 
 std::string harmless(std::string_view text) { return escape_all_but_backslashes(text); }
 

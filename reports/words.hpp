@@ -52,6 +52,8 @@ std::string bytes_text(std::uint64_t bytes);
 std::string percent(std::uint64_t part, std::uint64_t whole);
 // For terminals without UTF-8.
 std::string to_ascii(std::string_view text);
+// The code point of one character of well-formed UTF-8.
+std::uint32_t character_code(std::string_view character);
 // Columns a text takes in a monospaced font.
 std::size_t columns(std::string_view text);
 // to - from, as far as it can be told in nanoseconds.

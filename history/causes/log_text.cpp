@@ -6,6 +6,7 @@
 #include <faultline/node_cause.hpp>
 #include <faultline/text.hpp>
 
+#include "bytes/ascii.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::causes {
@@ -149,11 +150,7 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(0, text.find_last_not_of(' ') + 1);
 }
 
-std::string lowercase(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return lower;
-}
+std::string lowercase(std::string_view text) { return ascii::lower(text); }
 
 std::string file_name(std::string_view location) { return std::string(before(after_last(location, "/ ("), ":")); }
 

@@ -9,6 +9,7 @@
 #include "bytes/unicode.hpp"
 #include "edn.hpp"
 #include "edn_bytes.hpp"
+#include "json/json.hpp"
 #include "numbers.hpp"
 #include "words.hpp"
 
@@ -34,27 +35,8 @@ bool is_plain_token(std::string_view text) {
 }
 
 void append_edn_string(std::string& out, std::string_view text) {
-  if (!is_utf8(text)) {
-    out += "#faultline/bytes \"" + to_hex(text) + "\"";
-    return;
-  }
-  out += '"';
-  for (const char c : text) {
-    switch (c) {
-      case '"': out += "\\\""; break;
-      case '\\': out += "\\\\"; break;
-      case '\n': out += "\\n"; break;
-      case '\r': out += "\\r"; break;
-      case '\t': out += "\\t"; break;
-      default:
-        if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) {
-          out += fmt::format("\\u{:04x}", static_cast<unsigned>(c));
-        } else {
-          out += c;
-        }
-    }
-  }
-  out += '"';
+  if (is_utf8(text)) return append_json_string(out, text);  // EDN has the same escapes.
+  out += "#faultline/bytes \"" + to_hex(text) + "\"";
 }
 
 void append_items(std::string& out, std::span<const Value> items, std::string_view open, char close) {
