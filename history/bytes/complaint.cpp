@@ -35,6 +35,19 @@ std::string_view front_characters(std::string_view text, std::size_t limit) {
 
 }  // namespace
 
+Place place_in(std::string_view file, std::string_view window, std::size_t offset, std::uint64_t first_line,
+               std::uint64_t skipped) {
+  const std::string_view before = window.substr(0, offset);
+  const std::size_t newline = before.rfind('\n');
+  const std::size_t start = newline == std::string_view::npos ? 0 : newline + 1;
+  const std::uint64_t line_offset = start == 0 ? skipped : 0;
+  return {.file = file,
+          .line_number = first_line + static_cast<std::uint64_t>(std::ranges::count(before, '\n')),
+          .column = line_offset + before.size() - start + 1,
+          .line = window.substr(start, window.find('\n', start) - start),
+          .line_offset = line_offset};
+}
+
 Error located(const Place& place, const Complaint& complaint) {
   std::string message =
       fmt::format("{}:{}:{}: error: {}", escape_controls(place.file), place.line_number, place.column, complaint.text);

@@ -25,6 +25,10 @@ struct Place {
   std::uint64_t line_offset = 0;
 };
 
+// The place of an offset in a window of a file. The window begins in line `first_line`, behind `skipped` bytes of it.
+Place place_in(std::string_view file, std::string_view window, std::size_t offset, std::uint64_t first_line,
+               std::uint64_t skipped = 0);
+
 // FILE:LINE:COLUMN: error: <text>, then at most 120 characters of the line around the column with a caret, then the
 // remedy.
 Error located(const Place& place, const Complaint& complaint);

@@ -308,16 +308,7 @@ class EventFile {
   }
 
   Error error(const Complaint& complaint) const {
-    const std::string_view window = input_.window();
-    const std::string_view before = window.substr(0, complaint.offset);
-    const std::size_t newline = before.rfind('\n');
-    const std::size_t start = newline == std::string_view::npos ? 0 : newline + 1;
-    return located({.file = input_.name(),
-                    .line_number = line_ + newlines(before),
-                    .column = column_of(before),
-                    .line = window.substr(start, window.find('\n', start) - start),
-                    .line_offset = newline == std::string_view::npos ? skipped_of_line_ : 0},
-                   complaint);
+    return located(place_in(input_.name(), input_.window(), complaint.offset, line_, skipped_of_line_), complaint);
   }
 
   Error error(const EdnParser& parser) const {

@@ -213,20 +213,11 @@ Result<void> JsonItems::leave_wrapper() {
 }
 
 Error JsonItems::error(Complaint complaint) const {
-  const std::string_view window = input_.window();
-  const std::string_view before = window.substr(0, complaint.offset);
-  const std::size_t newline = before.rfind('\n');
-  const bool first_line = newline == std::string_view::npos;
-  const std::size_t start = first_line ? 0 : newline + 1;
+  const Place place = place_in(input_.name(), input_.window(), complaint.offset, line_, column_);
   // Other places in a complaint count from the object's start, which is not that of the line.
-  if (column_ > 0 || !first_line)
+  if (column_ > 0 || place.line_number != line_)
     complaint.text.resize(std::min(complaint.text.find("; the '"), complaint.text.size()));
-  return located({.file = input_.name(),
-                  .line_number = line_ + static_cast<std::uint64_t>(std::count(before.begin(), before.end(), '\n')),
-                  .column = (first_line ? column_ : 0) + before.size() - start + 1,
-                  .line = window.substr(start, window.find('\n', start) - start),
-                  .line_offset = first_line ? column_ : 0},
-                 complaint);
+  return located(place, complaint);
 }
 
 }  // namespace faultline

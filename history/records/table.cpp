@@ -213,16 +213,7 @@ Result<TableReader::Row> TableReader::next() {
 }
 
 Error TableReader::error(const Complaint& complaint) const {
-  const std::string_view window = input_.window();
-  const std::string_view before = window.substr(0, complaint.offset);
-  const std::size_t newline = before.rfind('\n');
-  const std::size_t start = newline == std::string_view::npos ? 0 : newline + 1;
-  return located({.file = input_.name(),
-                  .line_number = line_ + static_cast<std::uint64_t>(std::count(before.begin(), before.end(), '\n')),
-                  .column = before.size() - start + 1,
-                  .line = window.substr(start, window.find('\n', start) - start),
-                  .line_offset = 0},
-                 complaint);
+  return located(place_in(input_.name(), input_.window(), complaint.offset, line_), complaint);
 }
 
 }  // namespace faultline
