@@ -9,12 +9,6 @@ namespace faultline {
 
 namespace {
 
-Value names(const auto& nodes) {
-  std::vector<Value> list;
-  for (const NodeName& node : nodes) list.emplace_back(node);
-  return Value::list(std::move(list));
-}
-
 Result<Grudge> grudge_of(const Value& value) {
   if (!value.is_map()) return Error::bad_input("'grudge' is not an object: " + found(value));
   Grudge grudge;
@@ -37,10 +31,11 @@ Result<Grudge> grudge_of(const Value& value) {
 
 Value to_value(const Fault& fault) {
   std::vector<Value::Entry> fields{{"kind", fault.kind}};
-  if (!fault.nodes.empty()) fields.emplace_back("nodes", names(fault.nodes));
+  if (!fault.nodes.empty()) fields.emplace_back("nodes", Value::list({fault.nodes.begin(), fault.nodes.end()}));
   if (!fault.grudge.empty()) {
     std::vector<Value::Entry> grudge;
-    for (const auto& [node, dropped] : fault.grudge) grudge.emplace_back(node, names(dropped));
+    for (const auto& [node, dropped] : fault.grudge)
+      grudge.emplace_back(node, Value::list({dropped.begin(), dropped.end()}));
     fields.emplace_back("grudge", Value::map(std::move(grudge)));
   }
   if (!fault.parameters.is_null()) fields.emplace_back("parameters", fault.parameters);

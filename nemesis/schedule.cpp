@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <limits>
 #include <set>
 
@@ -66,12 +67,8 @@ Result<std::uint64_t> read_number(const Value& value, std::string_view what, std
     n = static_cast<std::uint64_t>(value.as_integer());
   } else if (value.is_string()) {
     const std::string_view text = value.as_text();
-    fine = !text.empty();
-    for (const char c : text) {
-      const auto digit = static_cast<std::uint64_t>(c - '0');
-      fine = fine && c >= '0' && c <= '9' && n <= (std::numeric_limits<std::uint64_t>::max() - digit) / 10;
-      if (fine) n = n * 10 + digit;
-    }
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
+    fine = error == std::errc{} && end == text.data() + text.size();
   }
   if (fine && n >= smallest) return n;
   return Error::bad_input(fmt::format("{} is not a whole number of at least {}: {}", what, smallest, found(value)));
@@ -267,8 +264,7 @@ Result<void> check_references(const std::vector<Decision>& decisions) {
       return Error::bad_input(fmt::format("two decisions have the id {}", decision.id));
   }
   for (const Decision& decision : decisions) {
-    const auto* trigger = std::get_if<EventTrigger>(&decision.when);
-    const auto* healed = trigger == nullptr ? nullptr : std::get_if<HealTrigger>(&trigger->what);
+    const auto* healed = trigger_of<HealTrigger>(decision);
     if (healed == nullptr) continue;
     if (!ids.contains(healed->decision) || healed->decision == decision.id) {
       return Error::bad_input(
@@ -287,10 +283,8 @@ bool needs_watching(const EventTrigger& trigger) {
 
 bool follows_history(const Schedule& schedule) {
   return std::ranges::any_of(schedule.decisions, [](const Decision& decision) {
-    const auto* trigger = std::get_if<EventTrigger>(&decision.when);
-    if (trigger == nullptr) return false;
-    const auto* earlier = std::get_if<HealTrigger>(&trigger->what);
-    return std::holds_alternative<RecoveryTrigger>(trigger->what) ||
+    const auto* earlier = trigger_of<HealTrigger>(decision);
+    return trigger_of<RecoveryTrigger>(decision) != nullptr ||
            (earlier != nullptr && (earlier->at_start || earlier->victims != HealTrigger::Victims::own));
   });
 }

@@ -24,8 +24,7 @@ std::vector<Value::Entry> without_selectors(const Value& parameters) {
 }  // namespace
 
 HealTrigger::Victims victims_in(const Decision& decision) {
-  const auto* trigger = std::get_if<EventTrigger>(&decision.when);
-  const auto* earlier = trigger == nullptr ? nullptr : std::get_if<HealTrigger>(&trigger->what);
+  const auto* earlier = trigger_of<HealTrigger>(decision);
   return earlier == nullptr ? HealTrigger::Victims::own : earlier->victims;
 }
 

@@ -9,6 +9,13 @@ namespace faultline {
 
 inline constexpr std::array<std::string_view, 5> victims_words{"own", "same", "others", "another", "inbound"};
 
+// What the decision waits for, if that is of this type; else null.
+template <class Trigger>
+const Trigger* trigger_of(const Decision& decision) {
+  const auto* event = std::get_if<EventTrigger>(&decision.when);
+  return event == nullptr ? nullptr : std::get_if<Trigger>(&event->what);
+}
+
 // The relative victims of a decision; `own` if it has none.
 HealTrigger::Victims victims_in(const Decision& decision);
 

@@ -54,8 +54,4 @@ std::string exact(Duration duration) {
   return fmt::format("{}ns", duration.count());
 }
 
-double log_uniform_probability(std::uint64_t low, std::uint64_t high, Rng& rng) {
-  return static_cast<double>(log_uniform(low, high, rng)) / 1000;
-}
-
 }  // namespace faultline

@@ -20,7 +20,5 @@ Duration log_uniform(Duration low, Duration high, Rng& rng);
 Duration rounded(Duration duration);
 // "1200ms": exactly, in the largest unit that divides it.
 std::string exact(Duration duration);
-// Log-uniform in [low, high] thousandths, as a probability.
-double log_uniform_probability(std::uint64_t low, std::uint64_t high, Rng& rng);
 
 }  // namespace faultline

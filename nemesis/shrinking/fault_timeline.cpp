@@ -23,12 +23,6 @@ Duration in_milliseconds(Duration time) { return std::chrono::ceil<milliseconds>
 Duration start_of(const Decision& timed) { return std::get<Duration>(timed.when); }
 Duration end_of(const Decision& timed) { return start_of(timed) + timed.lasts.value_or(Duration()); }
 
-template <class Trigger>
-const Trigger* trigger_of(const Decision& decision) {
-  const auto* event = std::get_if<EventTrigger>(&decision.when);
-  return event == nullptr ? nullptr : std::get_if<Trigger>(&event->what);
-}
-
 // The number of an election depends on the faults before it, so that trigger does not carry over to a subset.
 bool waits_for_a_node(const Decision& decision) {
   return trigger_of<CallTrigger>(decision) || trigger_of<LogTrigger>(decision) || trigger_of<FrameTrigger>(decision);
