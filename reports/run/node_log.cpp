@@ -2,8 +2,8 @@
 #include <faultline/report.hpp>
 
 #include <algorithm>
-#include <array>
 #include <charconv>
+#include <chrono>
 #include <cmath>
 #include <optional>
 
@@ -40,15 +40,10 @@ class Cursor {
   char last_ = 0;
 };
 
-bool leap(std::int64_t year) { return year % 4 == 0 && (year % 100 != 0 || year % 400 == 0); }
-
 std::optional<std::int64_t> days_since_1970(std::int64_t year, std::int64_t month, std::int64_t day) {
-  constexpr std::array<std::int64_t, 12> before{0, 31, 59, 90, 120, 151, 181, 212, 243, 273, 304, 334};
   if (year < 1970 || month < 1 || month > 12 || day < 1 || day > 31) return std::nullopt;
-  const std::int64_t past = year - 1;
-  const std::int64_t leaps = (past / 4 - past / 100 + past / 400) - (1969 / 4 - 1969 / 100 + 1969 / 400);
-  const std::int64_t this_year = before[static_cast<std::size_t>(month - 1)] + (month > 2 && leap(year) ? 1 : 0);
-  return (year - 1970) * 365 + leaps + this_year + day - 1;
+  const auto date = std::chrono::year(static_cast<int>(year)) / static_cast<int>(month) / static_cast<int>(day);
+  return std::chrono::sys_days(date).time_since_epoch().count();
 }
 
 std::int64_t fraction(Cursor& at) {

@@ -11,6 +11,7 @@
 #include "escapes.hpp"
 #include "run/goal_list.hpp"
 #include "story.hpp"
+#include "text/annotation_lines.hpp"
 #include "words.hpp"
 
 namespace faultline {
@@ -18,8 +19,6 @@ namespace faultline {
 using namespace reports;
 
 namespace {
-
-constexpr std::size_t max_annotations = 10;  // the runner keeps that many of a step
 
 std::string line(std::string_view title, std::string_view message) {
   return fmt::format("::error title={}::{}\n", workflow_text(title, true), workflow_text(message, false));
@@ -50,12 +49,7 @@ std::string render_annotations(const Conclusion& conclusion) {
     if (std::ranges::find(found, &anomaly, &Finding::anomaly) != found.end()) continue;
     add_line({.detector = anomaly.name, .sentence = spoken(anomaly.sentence), .key = anomaly.key});
   }
-  const std::size_t total = lines.size();
-  const std::size_t shown = total > max_annotations ? max_annotations - 1 : total;
-  std::string text;
-  for (std::size_t i = 0; i < shown; ++i) text += lines[i];
-  if (total > shown) text += line(conclusion.headline, fmt::format("and {} more", total - shown));
-  return text;
+  return first_annotations(lines, conclusion.headline);
 }
 
 }  // namespace faultline
