@@ -132,13 +132,8 @@ class Registers {
     });
   }
 
-  Naming make(std::string name, const Fact& culprit, const Fact* contradicted, std::string sentence) const {
-    Naming naming{.name = std::move(name), .sentence = std::move(sentence), .culprit = culprit.operation};
-    if (contradicted == nullptr) return naming;
-    naming.contradicted = contradicted->operation;
-    if (before(*contradicted, culprit)) naming.gap = facts_.duration(contradicted->returned, culprit.invoked);
-    if (before(culprit, *contradicted)) naming.gap = facts_.duration(culprit.returned, contradicted->invoked);
-    return naming;
+  Naming make(std::string_view name, const Fact& culprit, const Fact* contradicted, std::string sentence) const {
+    return premises::name(facts_, name, culprit, contradicted, std::move(sentence));
   }
 
   // never-written, failed-write, future-read: a read of a value that is not the initial one, and whatever produces it
