@@ -18,6 +18,8 @@ void write_facts(HtmlWriter& html, const Conclusion& conclusion);
 // The time of the leading finding, and the fault that was on then or came before it.
 void write_circumstances(HtmlWriter& html, const Conclusion& conclusion);
 
+// A figure with the timeline for wide screens and that for narrow ones. `id` is unique in the page.
+void write_timelines(HtmlWriter& html, const History& history, const Anomaly& anomaly, const std::string& id);
 // Timeline and longest legal prefix of one anomaly, side by side; the first one of a page comes with the primer. `id` is ours and unique in
 // the page.
 void write_evidence(HtmlWriter& html, const History& history, const Anomaly& anomaly, std::string_view id,

@@ -110,6 +110,13 @@ HtmlWriter& HtmlWriter::value_element(std::string_view tag, Attributes attribute
   return open(tag, attributes).value(text).close(tag);
 }
 
+HtmlWriter& HtmlWriter::column_heads(const std::vector<std::string>& names, bool is_numbered) {
+  open("thead").open("tr");
+  if (is_numbered) element("th", {{"scope", "col"}, {"class", "n"}}, "#");
+  for (const std::string& name : names) element("th", {{"scope", "col"}}, name);
+  return close("tr").close("thead").open("tbody");
+}
+
 HtmlWriter& HtmlWriter::style(std::string_view css) {
   FL_ASSERT(css.find("</") == std::string_view::npos);
   out_ += "<style>";

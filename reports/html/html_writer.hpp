@@ -36,6 +36,9 @@ class HtmlWriter {
   HtmlWriter& value(std::string_view text);
   HtmlWriter& element(std::string_view tag, Attributes attributes, std::string_view text);
   HtmlWriter& value_element(std::string_view tag, Attributes attributes, std::string_view text);
+  // Writes the head of a table, and opens its body. A numbered table begins with a column "#".
+  HtmlWriter& column_heads(const std::vector<std::string>& names, bool is_numbered = false);
+
   // The one style sheet. REQUIRES: holds no "</".
   HtmlWriter& style(std::string_view css);
   // The one script. REQUIRES: holds neither "</script" nor "<!--".

@@ -75,9 +75,8 @@ void write_operation(HtmlWriter& html, const History& history, OperationIndex o,
 // Steps [from, to) of the prefix.
 void write_steps(HtmlWriter& html, const History& history, const Anomaly& anomaly, std::size_t from, std::size_t to) {
   const bool with_key = anomaly.key.is_list();
-  html.open("div", {{"class", "table"}}).open("table").open("thead").open("tr");
-  html.element("th", {{"scope", "col"}, {"class", "n"}}, "#").element("th", {{"scope", "col"}}, "operation");
-  html.element("th", {{"scope", "col"}}, "state in this order").close("tr").close("thead").open("tbody");
+  html.open("div", {{"class", "table"}}).open("table");
+  html.column_heads({"operation", "state in this order"}, /*is_numbered=*/true);
   for (std::size_t i = from; i < to; ++i) {
     const PrefixStep& step = anomaly.prefix[i];
     if (step.operation >= history.operation_count()) continue;
@@ -88,10 +87,8 @@ void write_steps(HtmlWriter& html, const History& history, const Anomaly& anomal
         .open("td", {{"class", "n"}});
     html.element("span", {{"class", context ? "disc step ctx" : "disc step"}}, fmt::format("{}", i + 1)).close("td");
     write_operation(html, history, step.operation, with_key, context);
-    html.open("td")
-        .open("span", {{"class", changed ? "mono state changed" : "mono state"}})
-        .value(outside(step.state))
-        .close("span");
+    html.open("td").value_element("span", {{"class", changed ? "mono state changed" : "mono state"}},
+                                  outside(step.state));
     html.close("td").close("tr");
   }
   html.close("tbody").close("table").close("div");
@@ -120,12 +117,7 @@ void write_candidates(HtmlWriter& html, const History& history, const Anomaly& a
   html.open("div", {{"class", "table"}}).open("table", {{"class", "candidates"}});
   html.element("caption", {},
                any_legal ? "Next candidates: none leads to a legal order" : "Next candidates: none is legal");
-  html.open("thead").open("tr").element("th", {{"scope", "col"}}, "operation, and why not");
-  html.element("th", {{"scope", "col"}}, "expects")
-      .element("th", {{"scope", "col"}}, "finds")
-      .close("tr")
-      .close("thead")
-      .open("tbody");
+  html.column_heads({"operation, and why not", "expects", "finds"});
   for (const Candidate& candidate : anomaly.candidates) {
     if (candidate.operation >= history.operation_count()) continue;
     const std::string stuck = candidate.operation == anomaly.culprit ? " stuck" : "";
@@ -218,6 +210,14 @@ void write_circumstances(HtmlWriter& html, const Conclusion& conclusion) {
   if (!text.empty()) html.value_element("p", {{"class", "when"}}, text + ".");
 }
 
+void write_timelines(HtmlWriter& html, const History& history, const Anomaly& anomaly, const std::string& id) {
+  const std::string wide = id + "-wide", narrow = id + "-narrow";
+  html.open("figure", {{"class", "picture"}, {"tabindex", "0"}});
+  draw_timeline(html, history, anomaly, {.width = 752, .id = wide, .class_name = "wide"});
+  draw_timeline(html, history, anomaly, {.width = 368, .id = narrow, .class_name = "narrow"});
+  html.close("figure");
+}
+
 void write_evidence(HtmlWriter& html, const History& history, const Anomaly& anomaly, std::string_view id,
                     bool with_primer) {
   const std::string name(id);
@@ -227,13 +227,8 @@ void write_evidence(HtmlWriter& html, const History& history, const Anomaly& ano
   html.open("div", {{"class", "evidence"}}).open("section", {{"aria-labelledby", name + "-picture"}});
   html.open(heading_tag, {{"id", name + "-picture"}})
       .text(anomaly.one_minimal ? "Minimal counterexample " : "Reduced counterexample ");
-  html.open("span", {{"class", "more"}}).text("· " + minimality(anomaly)).close("span").close(heading_tag);
-  html.open("figure", {{"class", "picture"}, {"tabindex", "0"}});
-  const std::string wide = name + "-wide";
-  const std::string narrow = name + "-narrow";
-  draw_timeline(html, history, anomaly, {.width = 752, .id = wide, .class_name = "wide"});
-  draw_timeline(html, history, anomaly, {.width = 368, .id = narrow, .class_name = "narrow"});
-  html.close("figure");
+  html.element("span", {{"class", "more"}}, "· " + minimality(anomaly)).close(heading_tag);
+  write_timelines(html, history, anomaly, name);
   write_legend(html, history, anomaly);
   // Levels below linearizability have no prefix.
   if (!is_about_order(anomaly)) return void(html.close("section").close("div"));
@@ -243,9 +238,7 @@ void write_evidence(HtmlWriter& html, const History& history, const Anomaly& ano
   const auto placed = std::count_if(anomaly.prefix.begin(), anomaly.prefix.end(),
                                     [&](const PrefixStep& step) { return core.contains(step.operation); });
   html.open(heading_tag, {{"id", name + "-prefix"}}).text("Longest legal prefix ");
-  html.open("span", {{"class", "more"}})
-      .text(fmt::format("· {} of {}, then stuck", placed, core.size()))
-      .close("span")
+  html.element("span", {{"class", "more"}}, fmt::format("· {} of {}, then stuck", placed, core.size()))
       .close(heading_tag);
   html.open("details").element("summary", {}, "The system may never have had these states");
   html.element("p", {}, prefix_caveat(history, anomaly)).close("details");
@@ -275,14 +268,11 @@ void write_legal_order(HtmlWriter& html, const ReportInput& input) {
   html.open("span", {{"class", "more"}}).text("· ");
   if (!key->key.is_null()) html.text("key ").value(show_key(key->key, 40)).text(", ");
   html.text(fmt::format("the first {} of {}", shown.prefix.size(), counted(key->order.size(), "operation")));
-  html.close("span").close("h2").open("figure", {{"class", "picture"}, {"tabindex", "0"}});
-  draw_timeline(html, *input.history, shown, {.width = 752, .id = "order-wide", .class_name = "wide"});
-  draw_timeline(html, *input.history, shown, {.width = 368, .id = "order-narrow", .class_name = "narrow"});
-  html.close("figure").close("section").open("section", {{"aria-labelledby", "order-steps"}});
+  html.close("span").close("h2");
+  write_timelines(html, *input.history, shown, "order");
+  html.close("section").open("section", {{"aria-labelledby", "order-steps"}});
   html.element("h2", {{"id", "order-steps"}}, "In this order every result is right");
-  html.open("div", {{"class", "table"}}).open("table").open("thead").open("tr");
-  html.element("th", {{"scope", "col"}, {"class", "n"}}, "#").element("th", {{"scope", "col"}}, "operation");
-  html.close("tr").close("thead").open("tbody");
+  html.open("div", {{"class", "table"}}).open("table").column_heads({"operation"}, /*is_numbered=*/true);
   for (std::size_t i = 0; i < shown.prefix.size(); ++i) {
     const OperationIndex o = shown.prefix[i].operation;
     html.open("tr", {{"data-op", fmt::format("{}", o)}, {"data-step", fmt::format("{}", i + 1)}});

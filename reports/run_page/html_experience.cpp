@@ -12,9 +12,7 @@ namespace {
 using TextRow = std::vector<std::string>;
 
 void write_rows(HtmlWriter& html, const TextRow& heads, std::span<const TextRow> rows) {
-  html.open("table", {{"class", "figures"}}).open("thead").open("tr");
-  for (const std::string& head : heads) html.element("th", {{"scope", "col"}}, head);
-  html.close("tr").close("thead").open("tbody");
+  html.open("table", {{"class", "figures"}}).column_heads(heads);
   for (const TextRow& row : rows) {
     html.open("tr");
     for (const std::string& cell : row) html.value_element("td", {}, cell);

@@ -6,7 +6,6 @@
 #include "html/html_broken_rule.hpp"
 #include "html/html_parts.hpp"
 #include "page_commands.hpp"
-#include "pictures/timeline_svg.hpp"
 #include "properties/program_properties.hpp"
 #include "run/experience.hpp"
 #include "story.hpp"
@@ -43,13 +42,9 @@ void write_stack(HtmlWriter& html, const Finding& finding) {
 
 void draw_named_operations(HtmlWriter& html, const History& history, const Finding& finding) {
   if (finding.operations.empty()) return;
-  const Anomaly named = as_anomaly(finding);
-  const std::string wide = "property-" + finding.signature + "-wide";
-  const std::string narrow = "property-" + finding.signature + "-narrow";
-  html.open("div", {{"class", "evidence"}}).open("figure", {{"class", "picture"}, {"tabindex", "0"}});
-  draw_timeline(html, history, named, {.width = 752, .id = wide, .class_name = "wide"});
-  draw_timeline(html, history, named, {.width = 368, .id = narrow, .class_name = "narrow"});
-  html.close("figure").close("div");
+  html.open("div", {{"class", "evidence"}});
+  write_timelines(html, history, as_anomaly(finding), "property-" + finding.signature);
+  html.close("div");
 }
 
 void write_observations(HtmlWriter& html, const History& history, const Finding& finding) {

@@ -13,9 +13,8 @@ namespace faultline::reports {
 namespace {
 
 void write_revision_log(HtmlWriter& html, const RevisionView& view) {
-  html.open("div", {{"class", "table"}}).open("table", {{"class", "revisions"}}).open("thead").open("tr");
-  html.element("th", {{"scope", "col"}}, "revision").element("th", {{"scope", "col"}}, "The log has");
-  html.element("th", {{"scope", "col"}}, outside(view.observer)).close("tr").close("thead").open("tbody");
+  html.open("div", {{"class", "table"}}).open("table", {{"class", "revisions"}});
+  html.column_heads({"revision", "The log has", outside(view.observer)});
   std::int64_t previous = 0;
   for (const RevisionView::Row& row : view.rows) {
     if (previous != 0 && row.revision > previous + 1) {

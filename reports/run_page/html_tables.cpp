@@ -25,12 +25,6 @@ constexpr std::size_t max_others_drawn = 4;
 constexpr std::size_t max_remarks = 100;
 constexpr std::size_t max_minimal_bytes = 64 * 1024;
 
-void column_heads(HtmlWriter& html, std::initializer_list<std::string_view> names) {
-  html.open("thead").open("tr");
-  for (const std::string_view name : names) html.element("th", {{"scope", "col"}}, name);
-  html.close("tr").close("thead");
-}
-
 struct OutcomeCounts {
   std::size_t ok = 0, fail = 0, open = 0;
 };
@@ -43,16 +37,13 @@ void write_outcome_rows(HtmlWriter& html, const History& history) {
     (outcome == Outcome::ok ? c.ok : outcome == Outcome::fail ? c.fail : c.open) += 1;
   }
   html.open("div", {{"class", "table"}}).open("table");
-  column_heads(html, {"operation", "✓ ok", "– failed", "? unknown"});
-  html.open("tbody");
+  html.column_heads({"operation", "✓ ok", "– failed", "? unknown"});
   for (std::size_t f = 0; f < counts.size(); ++f) {
     const OutcomeCounts& c = counts[f];
     if (c.ok + c.fail + c.open == 0) continue;
     html.open("tr")
         .open("th", {{"scope", "row"}})
-        .open("span", {{"class", "op-text"}})
-        .value(outside(history.functions()[f], 40));
-    html.close("span")
+        .value_element("span", {{"class", "op-text"}}, outside(history.functions()[f], 40))
         .close("th")
         .element("td", {}, grouped(c.ok))
         .element("td", {}, grouped(c.fail))
@@ -77,9 +68,8 @@ void write_to_string(HtmlWriter& html, VerdictKind kind) {
 
 void write_key_rows(HtmlWriter& html, const ReportInput& input, std::span<const KeyVerdict> keys) {
   html.open("div", {{"class", "table"}}).open("table", {{"class", "long"}});
-  column_heads(
-      html, {"key", "verdict", "operations", "longest prefix", "engine", "configurations", "memory", "time", "reason"});
-  html.open("tbody");
+  html.column_heads(
+      {"key", "verdict", "operations", "longest prefix", "engine", "configurations", "memory", "time", "reason"});
   for (const KeyVerdict& key : keys) {
     html.open("tr").open("th", {{"scope", "row"}}).value(key.key.is_null() ? "(all)" : show_key(key.key)).close("th");
     write_to_string(html, key_verdict(input, key));
@@ -202,13 +192,10 @@ void write_faults(HtmlWriter& html, const ReportInput& input) {
   if (rows.empty()) return;
   html.open("section", {{"aria-labelledby", "faults"}}).open("h2", {{"id", "faults"}}).text("Effects of the faults ");
   if (input.run && input.run->leader_changes > 0) {
-    html.open("span", {{"class", "more"}})
-        .text("· " + counted(input.run->leader_changes, "leader change"))
-        .close("span");
+    html.element("span", {{"class", "more"}}, "· " + counted(input.run->leader_changes, "leader change"));
   }
   html.close("h2").open("div", {{"class", "table"}}).open("table", {{"class", "bites"}});
-  column_heads(html, {"fault", "applied", "had an effect", "effect", "operations under it", "failed", "unknown"});
-  html.open("tbody");
+  html.column_heads({"fault", "applied", "had an effect", "effect", "operations under it", "failed", "unknown"});
   for (const FaultRow& row : rows) {
     html.open("tr").open("th", {{"scope", "row"}}).value(row.kind).close("th");
     html.element("td", {}, fmt::format("{} ×", row.count)).open("td");
@@ -232,9 +219,9 @@ void write_keys(HtmlWriter& html, const ReportInput& input) {
   const std::vector<KeyVerdict>& keys = input.verdict->by_key;
   const KeyCounts counts = key_counts(input);
   html.open("section", {{"aria-labelledby", "keys"}}).open("h2", {{"id", "keys"}}).text("Keys, failed first ");
-  html.open("span", {{"class", "more"}})
-      .text(fmt::format("· {} valid, {} invalid, {} unknown", counts.valid, counts.invalid, counts.unknown));
-  html.close("span").close("h2");
+  html.element("span", {{"class", "more"}},
+               fmt::format("· {} valid, {} invalid, {} unknown", counts.valid, counts.invalid, counts.unknown))
+      .close("h2");
   const std::span<const KeyVerdict> shown(keys.data(), std::min(keys.size(), max_keys));
   const std::size_t open = shown.size() > open_keys + 4 ? open_keys : shown.size();
   write_key_rows(html, input, shown.first(open));
@@ -253,8 +240,7 @@ void write_keys(HtmlWriter& html, const ReportInput& input) {
 
 void write_log_files(HtmlWriter& html, const ReportInput& input) {
   html.element("h2", {}, "Files").open("table");
-  column_heads(html, {"node", "file beside this page", "lines read"});
-  html.open("tbody");
+  html.column_heads({"node", "file beside this page", "lines read"});
   for (const NodeLog& log : input.run->logs) {
     html.open("tr").value_element("th", {{"scope", "row"}}, outside(log.node, 80));
     html.value_element("td", {{"class", "mono"}}, outside(log.file)).element("td", {}, grouped(log.lines.size()));
@@ -278,15 +264,12 @@ void write_configuration(HtmlWriter& html, const ReportInput& input) {
         .element("summary", {}, "Files of this run, with their SHA-256")
         .open("div", {{"class", "table"}})
         .open("table");
-    column_heads(html, {"file", "sha256"});
-    html.open("tbody");
+    html.column_heads({"file", "sha256"});
     for (const auto& [name, hash] : input.run->artefacts) {
       html.open("tr")
           .value_element("td", {}, outside(name))
           .open("td")
-          .open("span", {{"class", "mono"}})
-          .value(outside(hash))
-          .close("span");
+          .value_element("span", {{"class", "mono"}}, outside(hash));
       html.close("td").close("tr");
     }
     html.close("tbody").close("table").close("div").close("details");

@@ -132,16 +132,7 @@ class CyclePicture {
 };
 
 void write_edges(HtmlWriter& html, std::span<const ToldDependency> cycle) {
-  html.open("div", {{"class", "table"}})
-      .open("table")
-      .open("thead")
-      .open("tr")
-      .element("th", {{"scope", "col"}, {"class", "n"}}, "#");
-  html.element("th", {{"scope", "col"}}, "order")
-      .element("th", {{"scope", "col"}}, "because")
-      .close("tr")
-      .close("thead")
-      .open("tbody");
+  html.open("div", {{"class", "table"}}).open("table").column_heads({"order", "because"}, /*is_numbered=*/true);
   for (std::size_t i = 0; i < std::min(cycle.size(), 4 * most_transactions); ++i) {
     const Dependency& edge = cycle[i].edge;
     html.open("tr")
@@ -177,14 +168,8 @@ void write_transactions(HtmlWriter& html, const History& history, const Anomaly&
 }
 
 void write_levels(HtmlWriter& html, const Isolation& isolation) {
-  html.open("section")
-      .element("h2", {}, "Isolation levels")
-      .open("div", {{"class", "table"}})
-      .open("table")
-      .open("thead")
-      .open("tr");
-  for (const char* column : {"level", "this history", "means"}) html.element("th", {{"scope", "col"}}, column);
-  html.close("tr").close("thead").open("tbody");
+  html.open("section").element("h2", {}, "Isolation levels").open("div", {{"class", "table"}}).open("table");
+  html.column_heads({"level", "this history", "means"});
   for (const auto& [level, state, anomaly] : level_rows(isolation)) {
     html.open("tr").element("th", {{"scope", "row"}},
                             std::string(level->name) + (level->name == isolation.asked ? " (asked for)" : ""));
