@@ -96,4 +96,11 @@ std::optional<std::size_t> first_bad_utf8(std::string_view text) {
   return text.size();
 }
 
+std::optional<Complaint> bad_utf8(std::string_view text) {
+  const auto bad = first_bad_utf8(text);
+  if (!bad) return std::nullopt;
+  return Complaint{*bad, fmt::format("expected UTF-8, found {}", found(text.substr(*bad, 1))),
+                   "save the file as UTF-8"};
+}
+
 }  // namespace faultline

@@ -38,5 +38,7 @@ std::string found(std::string_view rest, std::string_view end_name = "end of lin
 
 // The offset of the first byte that is not well-formed UTF-8.
 std::optional<std::size_t> first_bad_utf8(std::string_view text);
+// The complaint about that byte.
+std::optional<Complaint> bad_utf8(std::string_view text);
 
 }  // namespace faultline

@@ -205,10 +205,7 @@ class EventFile {
       }
       if (step == Step::refused) return error(parser);
       const std::string_view taken = input_.window().substr(0, parser.at());
-      if (const auto bad = first_bad_utf8(taken)) {
-        return error(
-            {*bad, fmt::format("expected UTF-8, found {}", found(taken.substr(*bad, 1))), "save the file as UTF-8"});
-      }
+      if (const auto complaint = bad_utf8(taken)) return error(*complaint);
       if (parser.dropped_forms() > 0)
         recorder_.remark("dropped-forms", "forms after #_ are dropped", parser.dropped_forms());
       if (parser.dropped_metadata() > 0)
@@ -250,7 +247,8 @@ class EventFile {
       if (!parser.skip_blanks()) return Step::refused;
     }
     const std::string_view before = input_.window().substr(0, parser.at());
-    EventMap event(parser, static_cast<std::uint32_t>(line_ + newlines(before)), recorder_.maps_events());
+    EventMap event(parser, static_cast<std::uint32_t>(line_ + std::ranges::count(before, '\n')),
+                   recorder_.maps_events());
     if (!event.read() || (kv_ && !is_kv(parser, event.raw()))) return Step::refused;
     if (event.negative_time()) recorder_.remark("negative-time", "negative times are ignored");
     raw_ = std::move(event.raw());
@@ -259,10 +257,10 @@ class EventFile {
   }
 
   Step open_bracket(EdnParser& parser) {
-    const std::string_view before = input_.window().substr(0, parser.at());
+    const Place place = place_of(parser.at());
     bracket_ = parser.peek();
-    bracket_line_ = line_ + newlines(before);
-    bracket_column_ = column_of(before);
+    bracket_line_ = place.line_number;
+    bracket_column_ = place.column;
     parser.take(bracket_);
     return Step::bracket;
   }
@@ -289,13 +287,9 @@ class EventFile {
     return true;
   }
 
-  static std::uint64_t newlines(std::string_view text) {
-    return static_cast<std::uint64_t>(std::count(text.begin(), text.end(), '\n'));
-  }
   [[nodiscard]] char closing() const { return bracket_ == '(' ? ')' : ']'; }
-  [[nodiscard]] std::uint64_t column_of(std::string_view before) const {
-    const std::size_t newline = before.rfind('\n');
-    return newline == std::string_view::npos ? skipped_of_line_ + before.size() + 1 : before.size() - newline;
+  [[nodiscard]] Place place_of(std::size_t offset) const {
+    return place_in(input_.name(), input_.window(), offset, line_, skipped_of_line_);
   }
 
   void consume(std::string_view taken) {
@@ -307,16 +301,14 @@ class EventFile {
     input_.consume(taken.size());
   }
 
-  Error error(const Complaint& complaint) const {
-    return located(place_in(input_.name(), input_.window(), complaint.offset, line_, skipped_of_line_), complaint);
-  }
+  Error error(const Complaint& complaint) const { return located(place_of(complaint.offset), complaint); }
 
   Error error(const EdnParser& parser) const {
     Complaint complaint = parser.complaint();
     if (const auto opened = parser.opened()) {
-      const std::string_view before = input_.window().substr(0, opened->at);
-      complaint.text += fmt::format("; the '{}' at line {} column {} is open", opened->bracket,
-                                    line_ + newlines(before), column_of(before));
+      const Place place = place_of(opened->at);
+      complaint.text +=
+          fmt::format("; the '{}' at line {} column {} is open", opened->bracket, place.line_number, place.column);
     }
     return error(complaint);
   }

@@ -206,13 +206,6 @@ bool read_tsv_event(EventLine& event, std::uint32_t line_number) {
   return true;
 }
 
-std::optional<Complaint> bad_utf8(std::string_view line) {
-  const auto bad = first_bad_utf8(line);
-  if (!bad) return std::nullopt;
-  return Complaint{*bad, fmt::format("expected UTF-8, found {}", found(line.substr(*bad, 1))),
-                   "save the file as UTF-8"};
-}
-
 using EventReader = bool (*)(EventLine&, std::uint32_t);
 
 std::variant<RawEvent, Complaint> read_line(const InputLine& line, std::size_t start, std::string_view separators,

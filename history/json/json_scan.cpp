@@ -18,10 +18,7 @@ class Scanner {
   explicit Scanner(std::string_view text) : text_(text) {}
 
   std::optional<Complaint> run() {
-    if (const auto bad = first_bad_utf8(text_)) {
-      return Complaint{*bad, fmt::format("expected UTF-8, found {}", found(text_.substr(*bad, 1))),
-                       "save the file as UTF-8"};
-    }
+    if (auto complaint = bad_utf8(text_)) return complaint;
     enum class State { value, key, after };
     State state = State::value;
     for (;;) {

@@ -193,10 +193,7 @@ Result<TableReader::Row> TableReader::next() {
             {0, fmt::format("expected at most {} columns, found more", max_columns), "a history needs about ten"});
       }
       if (row.empty()) return Row{};
-      if (const auto bad = first_bad_utf8(row)) {
-        return error(
-            {*bad, fmt::format("expected UTF-8, found {}", found(row.substr(*bad, 1))), "save the file as UTF-8"});
-      }
+      if (const auto complaint = bad_utf8(row)) return error(*complaint);
       return Row{cells_, static_cast<std::uint32_t>(line_), end.kind == RowEnd::Kind::complete};
     }
     if (end.kind == RowEnd::Kind::unclosed) {
