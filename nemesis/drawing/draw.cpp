@@ -26,6 +26,16 @@ std::string_view pick(std::span<const Choice> choices, Rng& rng) {
   return pick(choices, weights, rng);
 }
 
+std::string_view pick(const Question& question, const Weights* run_weights, Rng& rng) {
+  if (run_weights == nullptr) return pick(question.choices, rng);
+  const auto own = run_weights->find(question.name);
+  return own == run_weights->end() ? pick(question.choices, rng) : pick(question.choices, own->second, rng);
+}
+
+Fault fault_with(std::string_view kind, std::vector<Value::Entry> parameters) {
+  return {.kind = std::string(kind), .nodes = {}, .grudge = {}, .parameters = Value::map(std::move(parameters))};
+}
+
 std::uint64_t log_uniform(std::uint64_t low, std::uint64_t high, Rng& rng) {
   FL_ASSERT(low > 0 && low <= high);
   const auto octaves = static_cast<std::uint64_t>(std::bit_width(high / low));

@@ -9,6 +9,11 @@ namespace faultline {
 // REQUIRES: some weight > 0.
 std::string_view pick(std::span<const Choice> choices, Rng& rng);
 std::string_view pick(std::span<const Choice> choices, std::span<const std::uint64_t> weights, Rng& rng);
+// By the run's weights, if it has any for this question.
+std::string_view pick(const Question& question, const Weights* run_weights, Rng& rng);
+
+// A fault whose parameters say whom it hits.
+Fault fault_with(std::string_view kind, std::vector<Value::Entry> parameters);
 
 // The package's own, and "start": at a time, a frame or a change of role.
 std::vector<Question> questions_of(const Package& package);

@@ -5,6 +5,7 @@
 #include <array>
 
 #include "draw.hpp"
+#include "history/value_parts.hpp"
 #include "sequences.hpp"
 #include "strict.hpp"
 
@@ -61,11 +62,8 @@ void aim(Decision& decision, Rng& rng) {
   if (frame == nullptr || !target.is_string() || (target.as_text() != "one" && target.as_text() != "primaries")) return;
   if (decision.fault.kind == "membership") return;
   decision.fault.nodes = {rng.chance(0.5) ? frame->from : frame->to};
-  std::vector<Value::Entry> rest;
-  for (const Value::Entry& entry : decision.fault.parameters.as_map()) {
-    if (entry.first != Value("target")) rest.push_back(entry);
-  }
-  decision.fault.parameters = rest.empty() ? Value() : Value::map(std::move(rest));
+  const Value rest = without_entry(decision.fault.parameters, "target");
+  decision.fault.parameters = rest.as_map().empty() ? Value() : rest;
 }
 
 void draw_package(const Package& package, const Weights* run_weights, const Clockwork& clockwork,
@@ -87,11 +85,7 @@ void draw_package(const Package& package, const Weights* run_weights, const Cloc
     Decision decision{.when = Duration(at.count() / 1000 * 1000),
                       .lasts = std::min(lasts, end - at),
                       .fault = package.draw(drawing, stream)};
-    const auto words = starts_of(package);
-    const auto weights = run_weights == nullptr ? Weights::const_iterator() : run_weights->find("start");
-    const std::string_view start = run_weights == nullptr || weights == run_weights->end()
-                                       ? pick(words, stream)
-                                       : pick(words, weights->second, stream);
+    const std::string_view start = pick(Question{"start", starts_of(package)}, run_weights, stream);
     if (!options.frames.empty() && start != "time" && number > 0) {
       decision.when = draw_trigger(start, options, stream);
       aim(decision, stream);

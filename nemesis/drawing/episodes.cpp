@@ -30,10 +30,6 @@ constexpr std::array<Choice, 14> group_weights{{{"partition", 8},
                                                 {"packet", 2},
                                                 {"clock", 2}}};
 
-Fault with_fields(std::string_view kind, std::vector<Value::Entry> parameters) {
-  return {.kind = std::string(kind), .nodes = {}, .grudge = {}, .parameters = Value::map(std::move(parameters))};
-}
-
 bool changes_the_members(std::string_view group) {
   return group == "membership" || group == "wipe" || group == "learner" || group == "force-new-cluster";
 }
@@ -162,14 +158,14 @@ Fault Episode::sampled(std::string_view group, Duration lasts, bool is_alone) {
 Fault Episode::removal(std::string_view target) {
   std::vector<Value::Entry> parameters{{"change", "shrink"}, {"target", target}};
   if (options_.is_live && rng_.chance(0.5)) parameters.emplace_back("keeps_running", true);
-  return with_fields("membership", std::move(parameters));
+  return fault_with("membership", std::move(parameters));
 }
 
 Fault Episode::loss(std::string_view target) {
   std::vector<std::string_view> kinds{"partition", "pause", "kill"};
   std::erase_if(kinds, [&](std::string_view kind) { return !can_aim(kind); });
   const std::string_view kind = rng_.pick(kinds);
-  return with_fields(kind, {{kind == "partition" ? "shape" : "target", target}});
+  return fault_with(kind, {{kind == "partition" ? "shape" : "target", target}});
 }
 
 Fault Episode::crash() { return sampled(can_aim("power") && rng_.chance(0.25) ? "power" : "kill", {}); }
@@ -220,14 +216,14 @@ void Episode::nest_in(std::uint64_t outer, Duration outer_lasts, bool only_behin
 void Episode::restart_behind_partition() {
   const Duration restart_at = time(20, 250), lasts = restart_at + time(250, 500), down = time(5, 30);
   const std::uint64_t cut =
-      first(lasts, with_fields("partition", {{"shape", rng_.chance(0.5) ? "primaries" : "follower"}}));
+      first(lasts, fault_with("partition", {{"shape", rng_.chance(0.5) ? "primaries" : "follower"}}));
   during(cut, restart_at, Victims::others, down, crash());
 }
 
 // All nodes stop; a majority starts and loses its first leader; then the last node starts.
 void Episode::cold_start() {
   const Duration late = time(250, 500), down = time(5, 30), elected = time(100, 250), lost = time(100, 300);
-  const std::uint64_t last = first(late, with_fields("kill", {{"target", rng_.chance(0.5) ? "primaries" : "one"}}));
+  const std::uint64_t last = first(late, fault_with("kill", {{"target", rng_.chance(0.5) ? "primaries" : "one"}}));
   const std::uint64_t majority = during(last, {}, Victims::others, down, crash());
   behind(majority, elected, Victims::own, lost, loss("primaries"));
 }
@@ -262,10 +258,10 @@ void Episode::slow_thaw() {
   const Duration lag = milliseconds(rng_.between(20, 60)), before = time(30, 60), paused = time(200, 400);
   const Duration held = paused + milliseconds(rng_.between(20, 150));
   const std::uint64_t slow =
-      first(before + held + time(50, 100), with_fields("packet", {{"target", "primaries"}, {"delay", exact(lag)}}));
+      first(before + held + time(50, 100), fault_with("packet", {{"target", "primaries"}, {"delay", exact(lag)}}));
   during(slow, before, Victims::inbound, held + time(50, 100),
-         with_fields("packet", {{"target", "primaries"}, {"delay", exact(held)}, {"jitter", "200ms"}}));
-  during(slow, before + 2 * lag, Victims::same, paused - 2 * lag, with_fields("pause", {{"target", "primaries"}}));
+         fault_with("packet", {{"target", "primaries"}, {"delay", exact(held)}, {"jitter", "200ms"}}));
+  during(slow, before + 2 * lag, Victims::same, paused - 2 * lag, fault_with("pause", {{"target", "primaries"}}));
 }
 
 // A member is removed while another is cut off or down, and comes back when that one has.
@@ -282,7 +278,7 @@ void Episode::clock_step() {
   std::vector<Value::Entry> parameters{
       {"target", rng_.pick(targets)}, {"clock", "wall"}, {"change", "jump"}, {"by", rng_.chance(0.5) ? "-" + by : by}};
   if (options_.is_live) parameters.emplace_back("stays", true);
-  const std::uint64_t step = first(std::nullopt, with_fields("clock", std::move(parameters)));
+  const std::uint64_t step = first(std::nullopt, fault_with("clock", std::move(parameters)));
   const Duration after = time(20, 100), lasts = time(50, 250);
   if (can_aim("kill")) during(step, after, Victims::own, lasts, loss("primaries"));
   takes_ += after;

@@ -103,14 +103,9 @@ class Answers {
       : questions_(questions), drawing_(drawing), rng_(rng) {}
 
   std::string_view operator()(std::string_view name) {
-    const auto question =
-        std::find_if(questions_.begin(), questions_.end(), [&](const Question& q) { return q.name == name; });
+    const auto question = std::ranges::find(questions_, name, &Question::name);
     FL_ASSERT(question != questions_.end());
-    if (drawing_.taste != nullptr) {
-      if (const auto own = drawing_.taste->find(name); own != drawing_.taste->end())
-        return pick(question->choices, own->second, rng_);
-    }
-    return pick(question->choices, rng_);
+    return pick(*question, drawing_.taste, rng_);
   }
   bool yes(std::string_view name) { return (*this)(name) == "yes"; }
   // The first fault of a run gets this word, unless the run's weights rule it out.
@@ -145,10 +140,6 @@ class Answers {
 };
 
 using Entries = std::vector<Value::Entry>;
-
-Fault fault_with(std::string_view kind, Entries parameters) {
-  return {.kind = std::string(kind), .nodes = {}, .grudge = {}, .parameters = Value::map(std::move(parameters))};
-}
 
 void add_file(Entries& entries, const Drawing& drawing, Rng& rng) {
   if (!drawing.files.empty() && (drawing.only_files || rng.chance(0.5)))

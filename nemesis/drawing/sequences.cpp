@@ -105,14 +105,9 @@ class Sequence {
         names.emplace_back(fmt::format("c{}", client));
       if (!names.empty()) of_nodes.emplace_back(nodes()[n], Value::list(std::move(names)));
     }
-    return {.kind = "partition",
-            .nodes = {},
-            .grudge = {},
-            .parameters = Value::map({{"clients", Value::map(std::move(of_nodes))}})};
+    return fault_with("partition", {{"clients", Value::map(std::move(of_nodes))}});
   }
-  static Fault leader_cut_off() {
-    return {.kind = "partition", .nodes = {}, .grudge = {}, .parameters = Value::map({{"shape", "primaries"}})};
-  }
+  static Fault leader_cut_off() { return fault_with("partition", {{"shape", "primaries"}}); }
   // What takes a leader away from the others.
   Fault loss_of(const NodeName& node, std::string_view way);
 
@@ -304,10 +299,7 @@ void Sequence::late() {
     for (const NodeName& other : nodes()) {
       if (other != leader) links.push_back(Value::list({other, leader}));
     }
-    const Fault held{.kind = "clog",
-                     .nodes = {},
-                     .grudge = {},
-                     .parameters = Value::map({{"links", Value::list(std::move(links))}})};
+    const Fault held = fault_with("clog", {{"links", Value::list(std::move(links))}});
     for (std::uint64_t nth = 1; nth <= 4; ++nth) {
       const RoleTrigger leads{"leader", leader, nth};
       const Duration from = tenths(2, 20), lasts = tenths(15, 50);
@@ -325,12 +317,9 @@ void draw_sequences(const ScheduleOptions& options, const Weights* run_weights, 
   const Question& question = package.questions.front();
   const Rng own = Rng(options.seed).fork("schedule").fork(sequences_package);
   Rng stream = own.fork("which");
-  const auto weights = run_weights == nullptr ? Weights::const_iterator() : run_weights->find(question.name);
   const auto count = static_cast<int>(stream.between(1, 2));
   for (int i = 0; i < count; ++i) {
-    const std::string_view word = run_weights == nullptr || weights == run_weights->end()
-                                      ? pick(question.choices, stream)
-                                      : pick(question.choices, weights->second, stream);
+    const std::string_view word = pick(question, run_weights, stream);
     Sequence sequence(options, own.fork(static_cast<std::uint64_t>(i)), all);
     if (word == "churn") sequence.churn();
     if (word == "lease") sequence.lease();
