@@ -77,14 +77,14 @@ class Project:
         assert self.bench.shell(f'git add -A; {COMMIT} --allow-empty', self.root) == 0
         if service == 'gitlab':
             own = {'NIGHT_BUDGET': budget} | ({'PACKAGE': package} if package else {})
-            return runners.GitLab.play(self.runner, self.read(JOBS), 'campaign', own)
+            return runners.GitLab.play(self.runner, self.read(JOBS), 'faultline-night', own)
         workflow = self.read(WORKFLOW)
         workflow['jobs']['night']['steps'][-1]['with']['budget'] = budget
         workflow['env']['PACKAGE'] = package or workflow['env']['PACKAGE']
         return self.runner.play(workflow, workflow['jobs']['night'], {})[0]
 
     def summary(self, service):
-        return (self.bench.folder / ('artefacts' if service == 'github' else 'campaign') / 'night/summary.md').read_text()
+        return (self.bench.folder / ('artefacts' if service == 'github' else 'faultline-night') / 'night/summary.md').read_text()
 
 
 def builds_once_for_each_commit(bench):
@@ -147,7 +147,7 @@ def tests_a_running_cluster(bench):
             assert project.play('github', '5m') == 0 and not project.runner.ran_as_root('faultline campaign')
             project.remove_night()
             assert 'without asking' in project.init(f'--ci gitlab --endpoints {client} --nemesis partition,clock-skew')
-            assert project.read(CAMPAIGN)['targets']['cluster']['yes']
+            assert project.read(CAMPAIGN)['targets']['cluster']['yes'] and project.read(JOBS)['faultline-night']['tags']
             assert bench.shell(f'{bench.binary} campaign {CAMPAIGN} --dry-run', project.root) == 0
         finally:
             etcd.terminate()
@@ -155,7 +155,10 @@ def tests_a_running_cluster(bench):
 
 def only_a_raft_gets_the_suite(bench):
     project = Project(bench)
-    project.init('plain')
+    assert bench.shell('git checkout -qb develop', project.root) == 0
+    project.init('plain --client go')
+    assert 'The job needs go.' in project.init('--ci gitlab --system plain')
+    project.remove_night()
     project.init('raft --from etcd-raft')
     for system, has_suite in ('--system plain', False), ('--target etcd', False), ('--system raft --build make', True):
         project.init(f'--ci github {system}')
@@ -163,15 +166,17 @@ def only_a_raft_gets_the_suite(bench):
         # YAML 1.1 reads the key `on` as true.
         assert set(workflow['jobs']) == ({'suite', 'suite-baseline', 'night'} if has_suite else {'night'})
         assert ('pull_request' in workflow[True]) == has_suite and 'schedule' in workflow[True]
+        assert not has_suite or 'develop' in workflow[True]['push']['branches']
         assert workflow['env'].get('SYSTEM') == ('raft/system.toml' if has_suite else None)
         project.remove_night()
         project.init(f'--ci gitlab {system}')
         jobs, own = project.read(JOBS), project.read('.gitlab-ci.yml')
         assert own.pop('include') == JOBS
         pipeline = {name: job | own.get(name, {}) for name, job in jobs.items()}
-        for source, branch, job in ('schedule', 'main', 'campaign'), ('push', 'main', 'suite-baseline'), ('merge_request_event', '', 'suite'):
+        for source, branch, job in [('schedule', 'main', 'night'), ('web', 'main', None), ('push', 'main', 'suite-baseline'),
+                                    ('merge_request_event', '', 'suite')]:
             started = runners.gitlab_jobs_for(pipeline, {'CI_PIPELINE_SOURCE': source, 'CI_COMMIT_BRANCH': branch, 'CI_DEFAULT_BRANCH': 'main'})
-            assert started == ({job} if has_suite or job == 'campaign' else set()), (system, source, started)
+            assert started == ({f'faultline-{job}'} if job and (has_suite or job == 'night') else set()), (system, source, started)
         project.remove_night()
 
 
@@ -191,7 +196,8 @@ def overwrites_nothing_and_refuses_what_cannot_work(bench):
                           ('elsewhere --ci github --system raft', 'is outside'), ('--ci github --endpoints http://a:b@127.0.0.1:1', 'secrets'),
                           ('--ci github --target etcd --package git+https://a:b@example.com/f.git', 'login'),
                           ('--ci github --target etcd --package git+https://example.com/f.git@main', '40 digits'),
-                          ('--ci gitlab --target etcd --package f.deb', 'neither')]:
+                          ('--ci github --target etcd --build make', 'requires --binary'), ('--ci github --binary etcd', 'must be a path'),
+                          ('x --from etcd-rafts', 'etcd-raft, '), ('--ci gitlab --target etcd --package f.deb', 'neither')]:
         assert reason in project.init(words, 64) and project.files() == before, words
     (project.root / '.gitlab-ci.yml').write_text('mine')
     assert '`include`' in project.init('--ci gitlab --target etcd') and (project.root / '.gitlab-ci.yml').read_text() == 'mine'

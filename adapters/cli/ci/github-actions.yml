@@ -70,6 +70,7 @@ jobs:
       contents: write
     runs-on: ubuntu-24.04
     timeout-minutes: 75
+    concurrency: faultline-night
     steps:
       - uses: actions/checkout@v6
       - run: sh -ec "$BUILD"

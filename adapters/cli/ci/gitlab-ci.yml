@@ -100,6 +100,7 @@ suite-baseline:
 campaign:
   extends: .faultline
   timeout: 75 minutes
+  resource_group: faultline-night
   rules:
     - if: $CI_PIPELINE_SOURCE == "schedule" || $CI_PIPELINE_SOURCE == "web"
   cache: [{key: nights, paths: [nights], when: always}, *built]

@@ -58,6 +58,13 @@ Result<systems::Texts> shipped_files(const std::string& name) {
 
 Result<NodeServices> services_from(const Settings& settings) {
   if (!settings.given("from") || copies_shipped_system(settings)) return NodeServices();
+  std::error_code ignored;
+  if (!fs::exists(settings.text("from"), ignored)) {
+    std::vector<std::string> names = split(catalogue_names(), '|');
+    for (const Example& example : examples) names.emplace_back(example.name);
+    return Error::bad_input("--from " + settings.text("from") + ": there is no such file or example",
+                            "name a Compose file, or one of " + join(names, ", "));
+  }
   return live::containers::node_services(settings.text("from"), settings.list("nodes-of"));
 }
 

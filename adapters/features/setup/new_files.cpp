@@ -15,7 +15,7 @@ Result<std::vector<std::string>> write_new_files(const std::filesystem::path& fo
       existing = existing.parent_path();
     if (existing == paths.back() || (!existing.empty() && !fs::is_directory(existing, ignored)))
       return Error::bad_input(existing.string() + " exists; nothing was written",
-                              "move it away, or name another directory");
+                              "move it away, and merge your changes into the new file afterwards");
   }
   for (const auto& [name, text] : files) {
     fs::create_directories((folder / name).parent_path(), ignored);

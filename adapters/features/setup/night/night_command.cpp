@@ -35,39 +35,47 @@ Result<systems::Texts> files_of(const NightPlan& plan, bool is_github) {
   return files;
 }
 
-std::string what_the_job_does(const Night& night) {
+std::string what_the_job_does(const Night& night, bool is_github) {
   std::string text =
       fmt::format("The job {} Faultline from PACKAGE: {}\n",
                   night.package.starts_with("git+") ? "builds and caches" : "installs", harmless_line(night.package));
-  if (night.build != "true") text += fmt::format("It gets the system with BUILD: {}\n", harmless_line(night.build));
+  if (night.build != "true")
+    text += fmt::format("At the top of the repository, it runs BUILD: {}\n", harmless_line(night.build));
   if (night.endpoints.empty()) {
     return text + fmt::format("It hunts for bugs in {} for 25 minutes a night{}.\n", night.name,
                               night.has_suite ? ", and runs the Raft suite on each change" : "");
   }
-  text += "It needs a runner of your own that reaches the cluster. ";
+  text += fmt::format("It needs a runner of your own that reaches the cluster, and {}.\n",
+                      is_github ? "on which it may install packages with sudo" : "has the tag `faultline`");
   if (night.faults.empty()) return text + "It injects no faults; --nemesis would add some.\n";
   return text + fmt::format("It injects {} over SSH every night, without asking.\n", join(night.faults, ", "));
 }
 
-std::string next_steps(const NightPlan& plan, const systems::Texts& files, bool is_github) {
+// A short command that shows whether the night will work, and that injects nothing into a running cluster.
+std::string trial_of(const NightPlan& plan) {
   const Night& night = plan.night;
-  std::string text;
-  if (night.faults.empty()) {
-    text = fmt::format("Try it here:\n  {} campaign {} --budget 2m\n", called_as(),
-                       shell_word(path_from_here(plan.root / campaign_path)));
-  } else {
-    text = fmt::format(
-        "Read the plan first:\n  {} run{} --endpoints {}{} --nemesis {} --dry-run\n", called_as(),
-        night.description.empty() ? "" : " --system " + shell_word(path_from_here(plan.root / night.description)),
-        shell_word(join(night.endpoints, ",")), night.lists_members ? " --cluster" : "", join(night.faults, ","));
+  const auto word_for = [&](const std::string& file) { return shell_word(path_from_here(plan.root / file)); };
+  if (night.endpoints.empty()) {
+    const bool is_built = !night.binary.empty() || (!night.description.empty() && night.build != "true");
+    return fmt::format("Try it here{}:\n  {} campaign {} --budget 2m\n", is_built ? ", once the system is built" : "",
+                       called_as(), word_for(campaign_path));
   }
-  if (is_github)
-    return text + "Then push the files to the default branch. \"Run workflow\" under Actions starts a night at once.\n";
-  if (!files.contains(gitlab_pipeline_path))
-    text += fmt::format("Add {} to `include` in your {}.\n", gitlab_jobs_path, gitlab_pipeline_path);
+  return fmt::format("Try it here:\n  {} run{} --endpoints {}{} {}\n", called_as(),
+                     night.description.empty() ? "" : " --system " + word_for(night.description),
+                     shell_word(join(night.endpoints, ",")), night.lists_members ? " --cluster" : "",
+                     night.faults.empty() ? "--time-limit 10s" : "--nemesis " + join(night.faults, ",") + " --dry-run");
+}
+
+std::string steps_for_gitlab(const Night& night, bool has_own_pipeline) {
+  std::string text;
   if (!night.description.empty() || !night.binary.empty())
-    text += "The job's image is debian:12 with Python; change `image`, or let BUILD install your other tools.\n";
-  return text + "Then push the files, and add a schedule under Build > Pipeline schedules.\n";
+    text = "The job's image is debian:12, which has no compiler. Change `image`, or let BUILD install your tools.\n";
+  text += "Push the files, and add a schedule for the default branch under Build > Pipeline schedules.\n";
+  if (!has_own_pipeline) return text;
+  return fmt::format(
+      "Add {} to `include` in your {}. If that lists `stages`, they must have `test`.\n{}"
+      "The schedule also starts your other jobs, such as a deployment, unless their `rules` exclude it.\n",
+      gitlab_jobs_path, gitlab_pipeline_path, text);
 }
 
 }  // namespace
@@ -87,9 +95,13 @@ int init_night(const Settings& settings, Console& console) {
         nlohmann::ordered_json{{"schema", 1}, {"files", paths.value()}, {"warnings", plan.warnings}}.dump(2) + "\n");
     return 0;
   }
-  console.result(fmt::format("Wrote {}.\n{}{}", join(paths.value(), ", "), what_the_job_does(plan.night),
-                             next_steps(plan, files.value(), is_github)));
-  for (const std::string& warning : plan.warnings) console.note(warning);
+  std::string text = fmt::format("Wrote {}.\n{}", join(paths.value(), ", "), what_the_job_does(plan.night, is_github));
+  for (const std::string& warning : plan.warnings) text += "Warning: " + warning + "\n";
+  text += trial_of(plan);
+  text += is_github
+              ? "Push the files to the default branch. \"Run workflow\" under Actions then starts a night at once.\n"
+              : steps_for_gitlab(plan.night, !files.value().contains(gitlab_pipeline_path));
+  console.result(text);
   return 0;
 }
 

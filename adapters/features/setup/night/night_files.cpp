@@ -42,6 +42,8 @@ class TemplateText {
 
   void insert_after(const std::string& key, const std::string& line) { lines_.insert(find(key) + 1, line); }
 
+  void rename(const std::string& key, const std::string& name) { find(key)->replace(0, key.size(), name); }
+
   // Removes the key with the comment above it, and all that is nested in it.
   void remove(const std::string& key) {
     const std::string indentation(key.find_first_not_of(' '), ' ');
@@ -70,7 +72,8 @@ std::string from_campaign(const std::string& path) { return in_quotes(path.start
 
 std::string running_cluster_campaign(const Night& night) {
   std::string text = fmt::format(
-      "# A nightly test of a running cluster. Any other option of `faultline run` is a key of the target too.\n"
+      "# A nightly test of a running cluster. Any other option of `faultline run` is a key of the target too,\n"
+      "# such as cacert, cert and key with the paths of these files on the runner.\n"
       "name = \"cluster\"\n\n[targets.cluster]\n{}\nendpoints = {}\n",
       night.description.empty() ? "target = \"etcd\"" : "system = " + from_campaign(night.description),
       in_quotes(join(night.endpoints, ",")));
@@ -110,13 +113,20 @@ std::string github_workflow(const Night& night, const std::string& workflow_temp
   workflow.set("  CAMPAIGN", campaign_path);
   if (night.has_suite) {
     workflow.set("  SYSTEM", github_value(night.description));
+    if (!night.branch.empty() && night.branch != "main" && night.branch != "master")
+      workflow.set("    branches",
+                   fmt::format("[main, master, {}] # It must include your default branch.", in_quotes(night.branch)));
   } else {
     for (const char* key : {"  pull_request", "  merge_group", "  push", "  SYSTEM", "  suite", "  suite-baseline"})
       workflow.remove(key);
   }
   if (!night.endpoints.empty()) {
     workflow.set("    runs-on", "self-hosted # It must reach the cluster.");
-    workflow.insert_after("          budget", "          sudo: false # SSH uses the settings of the runner's user.");
+    workflow.insert_after("          budget", R"(          sudo: false # SSH uses the settings of the runner's user.
+        # If etcd has users:
+        # env:
+        #   ETCDCTL_USER: ${{ secrets.ETCDCTL_USER }}
+        #   ETCDCTL_PASSWORD: ${{ secrets.ETCDCTL_PASSWORD }})");
   }
   return purpose_of(night) +
          "# Earlier results are kept in branches of this repository, which the first runs create.\n" + workflow.text();
@@ -129,12 +139,20 @@ std::string gitlab_jobs(const Night& night, const std::string& jobs_template) {
                                       gitlab_value(night.package), gitlab_value(night.build), campaign_path);
   if (night.has_suite) {
     variables += "\n    SYSTEM: " + gitlab_value(night.description);
+    jobs.rename("suite", "faultline-suite");
+    jobs.rename("suite-baseline", "faultline-suite-baseline");
   } else {
     for (const char* key : {".faultline-suite", "suite", "suite-baseline"}) jobs.remove(key);
   }
   jobs.insert_after(".faultline", variables);
+  if (!night.endpoints.empty())
+    jobs.insert_after("campaign", "  tags: [faultline] # a runner that reaches the cluster");
+  // GitLab would merge a job with one of the user's that has the same name.
+  jobs.rename("campaign", "faultline-night");
   // The jobs that remain have their system, so their rules need not ask for one.
-  const std::string text = replace_each(jobs.text(), "if: $SYSTEM && ", "if: ");
+  std::string text = replace_each(jobs.text(), "if: $SYSTEM && ", "if: ");
+  // A pipeline that someone starts by hand, perhaps on another branch, must not disrupt a cluster.
+  text = replace_each(text, R"(|| $CI_PIPELINE_SOURCE == "web")", "&& $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH");
   return purpose_of(night) +
          "# Give the pipeline a schedule. Earlier results are kept in the cache, so the runners have to share it.\n"
          "# PACKAGE is git+URL@COMMIT, to build Faultline and cache it, or the URL of its static archive.\n" +
@@ -145,9 +163,9 @@ std::string gitlab_pipeline(const Night& night) {
   const std::string include = fmt::format("include: {}\n", gitlab_jobs_path);
   if (!night.has_suite) return include;
   return include +
-         "\n# The job `suite` creates no pipeline by default, but joins those of your other jobs. Remove this once you "
+         "\n# This job creates no pipeline by default, but joins those of your other jobs. Remove this once you "
          "have any.\n"
-         "suite: {stage: test, rules: [{if: $CI_PIPELINE_SOURCE == \"merge_request_event\"}]}\n";
+         "faultline-suite: {stage: test, rules: [{if: $CI_PIPELINE_SOURCE == \"merge_request_event\"}]}\n";
 }
 
 }  // namespace faultline::cli

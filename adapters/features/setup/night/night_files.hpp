@@ -13,6 +13,7 @@ struct Night {
   std::string description = {};  // empty: the system is etcd
   std::string binary = {};       // empty: the etcd in PATH
   bool has_suite = false;        // Each change gets the Raft suite.
+  std::string branch = {};       // the default branch, if it is known
 
   // A cluster that is already running.
   std::vector<std::string> endpoints = {}, faults = {};

@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstring>
 #include <fstream>
 
+#include "adapters/options/units.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "package_source.hpp"
 
@@ -33,6 +35,17 @@ std::optional<fs::path> repository_of(fs::path directory) {
   return directory;
 }
 
+// That of the origin, or else the current one.
+std::string default_branch_of(const fs::path& root) {
+  for (const auto& [file, start] :
+       {std::pair{"refs/remotes/origin/HEAD", "ref: refs/remotes/origin/"}, {"HEAD", "ref: refs/heads/"}}) {
+    std::string line;
+    std::getline(std::ifstream(root / ".git" / file), line);
+    if (line.starts_with(start)) return line.substr(std::strlen(start));
+  }
+  return {};
+}
+
 // Relative if the file is in the repository.
 fs::path path_in(const fs::path& root, const fs::path& file) {
   const fs::path relative = file.lexically_relative(root);
@@ -57,12 +70,19 @@ Result<void> check_options(const Settings& settings) {
     return Error::bad_input("--system cannot be used with --target or --binary", "the description names its server");
   if (settings.given("binary") && settings.given("endpoints"))
     return Error::bad_input("--binary cannot be used with --endpoints", "a running cluster has its own program");
+  // The night would pass on whichever etcd the runner has.
+  if (settings.given("target") && settings.given("build") && !settings.given("binary") && !settings.given("endpoints"))
+    return Error::bad_input("--build requires --binary for etcd", "name the program that it makes, such as bin/etcd");
+  const fs::path binary = settings.text("binary");
+  if (settings.given("binary") && !binary.has_parent_path() && !is_present(binary))
+    return Error::bad_input("--binary must be a path, such as ./" + binary.string(),
+                            "for the runner's own etcd, write --target etcd");
   if (settings.given("nemesis") && !settings.given("endpoints"))
     return Error::bad_input("--nemesis requires --endpoints", "remove it; a hunt chooses its own faults");
   for (const std::string& url : settings.list("endpoints")) {
     if (url.find('@') != std::string::npos)
       return Error::bad_input("--endpoints has a user name, which would be committed",
-                              "give the job ETCDCTL_USER and ETCDCTL_PASSWORD as secrets");
+                              "remove it; the job takes the secrets ETCDCTL_USER and ETCDCTL_PASSWORD");
   }
   return {};
 }
@@ -85,6 +105,21 @@ Result<std::string> build_command(const Settings& settings, const NightPlan& pla
                                : "apt-get install -y --no-remove etcd-server");
 }
 
+// Those that the description looks up in PATH, and that not every runner has.
+std::vector<std::string> programs_needed_by(const systems::Description& system, bool starts_nodes) {
+  std::vector<systems::Command> commands = system.client.build;
+  commands.push_back(system.client.run);
+  if (starts_nodes && !system.node.versions.empty()) commands.push_back(system.node.versions.front());
+  std::set<std::string> programs;
+  for (const systems::Command& command : commands) {
+    if (!command.empty() && command.front().find_first_of("/{") == std::string::npos) programs.insert(command.front());
+  }
+  for (const systems::Need& need : system.needs)
+    programs.insert(need.programs.empty() ? need.name : need.programs.front());
+  for (const char* common : {"python3", "sh", "bash"}) programs.erase(common);
+  return {programs.begin(), programs.end()};
+}
+
 // Returns a file of the system that the job has to build, if there is one.
 Result<std::optional<fs::path>> add_description(const fs::path& file, NightPlan& plan) {
   const auto read = systems::read_description(file);
@@ -97,6 +132,9 @@ Result<std::optional<fs::path>> add_description(const fs::path& file, NightPlan&
   night.description = path_in(plan.root, file);
   if (night.description.starts_with('/'))
     return Error::bad_input(file.string() + " is outside " + plan.root.string(), "move it into the repository");
+  if (const auto programs = programs_needed_by(read.value(), night.endpoints.empty()); !programs.empty())
+    plan.warnings.push_back(fmt::format("The job needs {}. Unless the runner has that, let BUILD install it.",
+                                        harmless_line(join(programs, ", "))));
   if (!night.endpoints.empty()) {
     night.lists_members = night.lists_members && node.status && !node.status->addresses.empty();
     return std::optional<fs::path>();
@@ -139,6 +177,7 @@ Result<NightPlan> plan_night(const Settings& settings) {
                 .faults = settings.list("nemesis"),
                 .lists_members = settings.list("endpoints").size() == 1}};
   std::erase(plan.night.faults, "none");
+  plan.night.branch = default_branch_of(plan.root);
   std::optional<fs::path> built;
   if (description) {
     auto added = add_description(*description, plan);
@@ -154,7 +193,8 @@ Result<NightPlan> plan_night(const Settings& settings) {
 
   if (is_private_source(package.value()))
     plan.warnings.emplace_back(
-        "A hosted runner cannot read that repository. Put a URL that needs no login into PACKAGE.");
+        "A hosted runner cannot fetch Faultline from there. Before you push, set PACKAGE in the workflow to a public "
+        "URL.");
   if (const auto top = repository_of(plan.root); top != plan.root)
     plan.warnings.push_back(fmt::format("{} is not the top of a git repository, where CI looks for these files.",
                                         path_from_here(plan.root)));
