@@ -13,6 +13,8 @@
 #include <cmath>
 #include <utility>
 
+#include "history/base/parse_number.hpp"
+
 namespace faultline::cli {
 
 namespace {
@@ -81,16 +83,8 @@ Value parse_value(std::string_view text) {
   if (text.empty() || text == "nil" || text == "null") return {};
   if (text == "true") return true;
   if (text == "false") return false;
-  std::int64_t integer = 0;
-  if (const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), integer);
-      error == std::errc{} && end == text.data() + text.size()) {
-    return integer;
-  }
-  double real = 0;
-  if (const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), real);
-      error == std::errc{} && end == text.data() + text.size()) {
-    return real;
-  }
+  if (const auto integer = parse_number<std::int64_t>(text)) return *integer;
+  if (const auto real = parse_number<double>(text)) return *real;
   if (text.size() >= 2 && text.front() == '"' && text.back() == '"')
     return Value::string(text.substr(1, text.size() - 2));
   if (text.size() > 1 && text.front() == ':') return Value::keyword(text.substr(1));

@@ -2,10 +2,9 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
-
 #include <faultline/text.hpp>
 
+#include "history/base/parse_number.hpp"
 #include "text.hpp"
 
 namespace faultline::etcd {
@@ -13,7 +12,7 @@ namespace {
 
 // Absent means zero.
 template <class Number>
-std::optional<Number> parse_number(std::optional<Json> json) {
+std::optional<Number> number_in_json(std::optional<Json> json) {
   if (!json) return Number{0};
   if (std::int64_t n = 0; json->get(n) == simdjson::SUCCESS) {
     return std::in_range<Number>(n) ? std::optional(static_cast<Number>(n)) : std::nullopt;
@@ -22,11 +21,7 @@ std::optional<Number> parse_number(std::optional<Json> json) {
     return std::in_range<Number>(n) ? std::optional(static_cast<Number>(n)) : std::nullopt;
   }
   const auto text = as_text(*json);
-  if (!text) return std::nullopt;
-  Number n{};
-  const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), n);
-  if (error != std::errc() || end != text->data() + text->size()) return std::nullopt;
-  return n;
+  return text ? parse_number<Number>(*text) : std::nullopt;
 }
 
 // What the last document of this thread was read with: its buffers serve the next one.
@@ -116,11 +111,11 @@ std::optional<std::string_view> as_text(Json json) {
 }
 
 std::optional<std::int64_t> integer_field(Json object, std::string_view name) {
-  return parse_number<std::int64_t>(field(object, name));
+  return number_in_json<std::int64_t>(field(object, name));
 }
 
 std::optional<std::uint64_t> id_field(Json object, std::string_view name) {
-  return parse_number<std::uint64_t>(field(object, name));
+  return number_in_json<std::uint64_t>(field(object, name));
 }
 
 std::optional<bool> bool_field(Json object, std::string_view name) {
@@ -181,7 +176,7 @@ std::optional<ServerError> parse_error(Json object) {
   auto code_field = field(body, "code");
   if (!code_field) code_field = field(body, "grpc_code");
   if (!code_field) return std::nullopt;
-  const auto code = parse_number<std::int64_t>(code_field);
+  const auto code = number_in_json<std::int64_t>(code_field);
   auto message = field(body, "message");
   if (!message) message = error;
   const auto text = message ? as_text(*message) : std::nullopt;

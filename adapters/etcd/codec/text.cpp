@@ -4,9 +4,10 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cmath>
 #include <nlohmann/json.hpp>
+
+#include "history/base/parse_number.hpp"
 
 namespace faultline::etcd {
 namespace {
@@ -25,11 +26,10 @@ std::optional<Value> plain_value(std::string_view bytes) {
     const std::string_view text = bytes.substr(1, bytes.size() - 2);
     return is_plain(text) ? std::optional(Value::string(text)) : std::nullopt;
   }
-  std::int64_t n = 0;
-  const auto [end, error] = std::from_chars(bytes.data(), bytes.data() + bytes.size(), n);
-  if (error != std::errc() || end != bytes.data() + bytes.size()) return std::nullopt;
-  const fmt::format_int canonical(n);
-  return std::string_view(canonical.data(), canonical.size()) == bytes ? std::optional(Value(n)) : std::nullopt;
+  const auto n = parse_number<std::int64_t>(bytes);
+  if (!n) return std::nullopt;
+  const fmt::format_int canonical(*n);
+  return std::string_view(canonical.data(), canonical.size()) == bytes ? std::optional(Value(*n)) : std::nullopt;
 }
 
 Error no_json(const Value& value, std::string_view why) {

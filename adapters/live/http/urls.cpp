@@ -6,9 +6,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include <faultline/text.hpp>
+
+#include "history/base/parse_number.hpp"
 
 namespace faultline::http {
 
@@ -35,11 +36,8 @@ Result<Url> parse_url(std::string_view url, bool secure) {
   if (colon == std::string_view::npos) return bad_url(url, "it names no port");
   std::string_view host = rest.substr(0, colon);
   const std::string_view port_text = rest.substr(colon + 1);
-  std::uint16_t port = 0;
-  const auto [end, error] = std::from_chars(port_text.data(), port_text.data() + port_text.size(), port);
-  if (error != std::errc() || end != port_text.data() + port_text.size() || port == 0) {
-    return bad_url(url, fmt::format("'{}' is not a port", escape_controls(port_text)));
-  }
+  const std::uint16_t port = parse_number<std::uint16_t>(port_text).value_or(0);
+  if (port == 0) return bad_url(url, fmt::format("'{}' is not a port", escape_controls(port_text)));
   const bool is_bracketed = host.size() > 2 && host.front() == '[' && host.back() == ']';
   if (is_bracketed) host = host.substr(1, host.size() - 2);
   const bool is_plain = std::all_of(host.begin(), host.end(), [is_bracketed](char c) {

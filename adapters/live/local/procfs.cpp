@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <charconv>
 #include <csignal>
 #include <cstdio>
 #include <filesystem>
@@ -20,6 +19,7 @@
 #include <unistd.h>
 
 #include "history/base/descriptor.hpp"
+#include "history/base/parse_number.hpp"
 
 namespace faultline::live {
 namespace {
@@ -33,14 +33,6 @@ void for_each_entry(const std::string& directory, Visit visit) {
   const std::unique_ptr<DIR, int (*)(DIR*)> stream(::opendir(directory.c_str()), [](DIR* d) { return ::closedir(d); });
   if (!stream) return;
   while (const dirent* entry = ::readdir(stream.get())) visit(std::string_view(entry->d_name), entry->d_ino);
-}
-
-template <class Number>
-std::optional<Number> parse_number(std::string_view text, int base = 10) {
-  Number number{};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return number;
 }
 
 // The command's name, in parentheses, may hold anything, also ')': fields are counted from the last one.

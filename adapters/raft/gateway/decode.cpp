@@ -2,12 +2,12 @@
 #include <faultline/raft/gateway/request.hpp>
 
 #include "fields.hpp"
+#include "history/base/parse_number.hpp"
 #include "json.hpp"
 #include "messages.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <utility>
 
 namespace faultline::raft::gateway {
@@ -96,10 +96,8 @@ std::size_t message_bytes(const kv::Put& put) {
 }
 
 std::optional<std::uint64_t> positive(std::string_view text) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size() || number == 0) return std::nullopt;
-  return number;
+  const auto number = parse_number<std::uint64_t>(text);
+  return number && *number > 0 ? number : std::nullopt;
 }
 
 using Content = decltype(Request::content);

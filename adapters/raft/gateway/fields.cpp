@@ -1,8 +1,8 @@
 #include "fields.hpp"
 
 #include "base64.hpp"
+#include "history/base/parse_number.hpp"
 
-#include <charconv>
 #include <limits>
 
 namespace faultline::raft::gateway {
@@ -39,18 +39,12 @@ bool is_camel(std::string_view text, std::string_view snake_case) {
   return at == text.size();
 }
 
-template <class Number>
-bool parse_whole(std::string_view text, Number& out) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  return error == std::errc() && end == text.data() + text.size();
-}
-
 // A JSON number as text, into an integer of this width.
 template <class Number>
 void read_number(Reader& reader, std::string_view text, std::string_view type, Number& out) {
-  Number number{};
-  if (!parse_whole(text, number)) return reader.fail(cannot_unmarshal("number " + std::string(text), type));
-  out = number;
+  const auto number = parse_number<Number>(text);
+  if (!number) return reader.fail(cannot_unmarshal("number " + std::string(text), type));
+  out = *number;
 }
 
 template <class Number>
@@ -59,10 +53,10 @@ void read_integer(Reader& reader, const Node& node, std::string_view type, Numbe
 // An integer in quotes: what is between them must be a JSON document of its own.
 template <class Number>
 void read_quoted_integer(Reader& reader, std::string_view text, std::string_view type, Number& out) {
-  Number number{};
+  const auto number = parse_number<Number>(text);
   const std::string_view digits = text.starts_with('-') ? text.substr(1) : text;
-  if (parse_whole(text, number) && (digits.size() == 1 || !digits.starts_with('0'))) {
-    out = number;
+  if (number && (digits.size() == 1 || !digits.starts_with('0'))) {
+    out = *number;
     return;
   }
   using End = Tape::Scanned::End;

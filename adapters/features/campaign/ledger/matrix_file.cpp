@@ -7,11 +7,11 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <optional>
 #include <set>
 
 #include "adapters/platform/toml_table.hpp"
+#include "history/base/parse_number.hpp"
 #include "keys.hpp"
 #include "nemesis/suite/scripts/catalogue.hpp"
 #include "run_options.hpp"
@@ -502,19 +502,14 @@ class Reader {
     if (text == nullptr) return bad();
     const std::string_view view(**text);
     const std::size_t dots = view.find("..");
-    std::uint64_t first = 0, last = 0;
-    const auto parse = [](std::string_view digits, std::uint64_t& n) {
-      const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), n);
-      return error == std::errc{} && end == digits.data() + digits.size();
-    };
-    if (dots == std::string_view::npos ? !(parse(view, first) && parse(view, last))
-                                       : !(parse(view.substr(0, dots), first) && parse(view.substr(dots + 2), last)))
-      return bad();
-    if (last < first)
+    const auto first = parse_number<std::uint64_t>(view.substr(0, dots));
+    const auto last = dots == std::string_view::npos ? first : parse_number<std::uint64_t>(view.substr(dots + 2));
+    if (!first || !last) return bad();
+    if (*last < *first)
       return problem(place_of(node.source()), fmt::format("seeds = \"{}\" ends before it begins", view));
-    if (last - first >= most_seeds)
+    if (*last - *first >= most_seeds)
       return problem(place_of(node.source()), fmt::format("seeds = \"{}\": more than {} seeds", view, most_seeds));
-    for (std::uint64_t seed = first; seed <= last; ++seed) block.seeds.push_back(seed);
+    for (std::uint64_t seed = *first; seed <= *last; ++seed) block.seeds.push_back(seed);
   }
 
   void read_known_list(const toml::node& node) {

@@ -4,18 +4,17 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
 #include <cstdint>
+
+#include "history/base/parse_number.hpp"
 
 namespace faultline::campaign {
 
 namespace {
 
 std::optional<std::uint64_t> number(std::string_view text) {
-  std::uint64_t n = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
-  if (error != std::errc{} || end != text.data() + text.size() || n > 1'000'000) return std::nullopt;
-  return n;
+  const auto n = parse_number<std::uint64_t>(text);
+  return n && *n <= 1'000'000 ? n : std::nullopt;
 }
 
 Result<Shard> from_text(std::string_view text, std::string_view origin) {

@@ -1,7 +1,6 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
 #include <set>
 #include <utility>
 
@@ -13,6 +12,7 @@
 #include "adapters/features/redis/connection.hpp"
 #include "adapters/live/http/urls.hpp"
 #include "adapters/live/secrets/secrets.hpp"
+#include "history/base/parse_number.hpp"
 
 namespace faultline::redis {
 namespace {
@@ -156,9 +156,8 @@ Result<std::unique_ptr<live::RunningTarget>> make_endpoint_target(live::Endpoint
   live::Endpoint given{std::string(rest.substr(0, colon)), 6379};
   if (colon != rest.npos) {
     const std::string_view port = rest.substr(colon + 1);
-    const auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), given.port);
-    if (error != std::errc() || end != port.data() + port.size() || given.port == 0)
-      return bad_url(fmt::format("'{}' is not a port", escape_controls(port)));
+    given.port = parse_number<std::uint16_t>(port).value_or(0);
+    if (given.port == 0) return bad_url(fmt::format("'{}' is not a port", escape_controls(port)));
   }
   if (given.host.empty() || given.host.find_first_of("/, ") != std::string::npos)
     return bad_url(fmt::format("'{}' is not a host", escape_controls(clip(given.host, 100))));

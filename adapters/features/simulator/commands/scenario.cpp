@@ -8,10 +8,10 @@
 #include <fmt/ranges.h>
 
 #include <array>
-#include <charconv>
 #include <set>
 
 #include "adapters/platform/read_file.hpp"
+#include "history/base/parse_number.hpp"
 
 namespace faultline::cli {
 
@@ -72,12 +72,9 @@ Result<void> read_expectations(const Value& expect, ScenarioFile& scenario) {
     if (key == Value("signature") && value.is_string()) {
       scenario.signature = std::string(value.as_text());
     } else if (key == Value("hash") && value.is_string()) {
-      const std::string_view text = value.as_text();
-      std::uint64_t hash = 0;
-      const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), hash, 16);
-      if (error != std::errc{} || end != text.data() + text.size())
-        return Error::bad_input("'hash' is not a hexadecimal number: " + clip(value.to_string(), 80));
-      scenario.hash = hash;
+      const auto hash = parse_number<std::uint64_t>(value.as_text(), 16);
+      if (!hash) return Error::bad_input("'hash' is not a hexadecimal number: " + clip(value.to_string(), 80));
+      scenario.hash = *hash;
     } else if (key == Value("bugs") && value.is_map()) {
       if (auto bugs = read_bugs(value, scenario); !bugs) return bugs;
     } else {

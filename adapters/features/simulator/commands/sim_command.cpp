@@ -9,11 +9,10 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
-#include <charconv>
-
 #include "adapters/cli/check/judge.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/spelling.hpp"
+#include "history/base/parse_number.hpp"
 #include "seeds.hpp"
 #include "sim_commands.hpp"
 #include "simulated.hpp"
@@ -32,23 +31,16 @@ struct Range {
 };
 
 Result<Range> parse_seeds(const std::string& text) {
-  Range range;
-  const auto number = [](std::string_view digits, std::uint64_t& n) {
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), n);
-    return error == std::errc{} && end == digits.data() + digits.size();
-  };
   const std::size_t dots = text.find("..");
-  const std::string_view view(text);
-  const bool fine = dots == std::string::npos
-                        ? number(view, range.first) && number(view, range.last)
-                        : number(view.substr(0, dots), range.first) && number(view.substr(dots + 2), range.last);
-  if (!fine || range.last < range.first)
+  const auto first = parse_number<std::uint64_t>(text.substr(0, dots));
+  const auto last = dots == std::string::npos ? first : parse_number<std::uint64_t>(text.substr(dots + 2));
+  if (!first || !last || *last < *first)
     return Error::bad_input(fmt::format("--seeds {}: expected a range of seeds", escape_controls(text)),
                             "e.g. --seeds 1..1000");
   constexpr std::uint64_t most = 1'000'000;
-  if (range.last - range.first >= most)
+  if (*last - *first >= most)
     return Error::bad_input(fmt::format("--seeds {}: more than {} seeds", text, most), "divide the range");
-  return range;
+  return Range{.first = *first, .last = *last};
 }
 
 struct Failure {

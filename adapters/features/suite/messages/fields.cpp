@@ -1,8 +1,8 @@
 #include "fields.hpp"
 
 #include <bit>
-#include <charconv>
 
+#include "history/base/parse_number.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::wire {
@@ -61,11 +61,7 @@ std::string plain_name(std::string_view name) {
 
 std::optional<std::int64_t> as_number(const Value& value) {
   if (value.is_integer()) return value.as_integer();
-  if (!value.is_string()) return std::nullopt;
-  const std::string_view text = value.as_text();
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
-  return error == std::errc{} && end == text.end() ? std::optional(number) : std::nullopt;
+  return value.is_string() ? parse_number<std::int64_t>(value.as_text()) : std::nullopt;
 }
 
 std::optional<std::int64_t> Member::number() const { return as_number(entry->second); }

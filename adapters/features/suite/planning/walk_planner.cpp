@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 #include "history/base/amounts.hpp"
+#include "history/base/parse_number.hpp"
 
 namespace faultline::campaign {
 
@@ -134,10 +134,8 @@ suite::WalkSpace WalkPlanner::sample_space(const Options& settings, Rng& rng) co
       space.steps.insert(kind.name);
   }
   for (const auto& [name, text] : settings) {
-    int number = 0;
-    const bool is_number =
-        std::from_chars(text.data(), text.data() + text.size(), number).ptr == text.data() + text.size();
-    if (name != "nodes" && is_number && number > 0 && number <= largest_threshold) space.thresholds.push_back(number);
+    const int number = parse_number<int>(text).value_or(0);
+    if (name != "nodes" && number > 0 && number <= largest_threshold) space.thresholds.push_back(number);
   }
   return space;
 }

@@ -13,6 +13,8 @@
 #include <system_error>
 #include <utility>
 
+#include "history/base/parse_number.hpp"
+
 namespace faultline::live::clock {
 namespace {
 
@@ -119,10 +121,7 @@ std::vector<pid_t> threads_of(pid_t pid) {
                                                    [](DIR* d) { return ::closedir(d); });
   if (!folder) return tids;
   while (const dirent* entry = ::readdir(folder.get())) {
-    const std::string_view name = entry->d_name;
-    pid_t tid = 0;
-    const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), tid);
-    if (error == std::errc() && end == name.data() + name.size()) tids.push_back(tid);
+    if (const auto tid = parse_number<pid_t>(entry->d_name)) tids.push_back(*tid);
   }
   std::sort(tids.begin(), tids.end());
   return tids;

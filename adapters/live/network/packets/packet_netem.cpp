@@ -8,10 +8,10 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <thread>
 
 #include "history/base/descriptor.hpp"
+#include "history/base/parse_number.hpp"
 #include "local/spawn.hpp"
 
 namespace faultline::live {
@@ -63,11 +63,9 @@ std::optional<std::size_t> source_of(std::string_view class_id) {
   constexpr std::string_view root = "1:";
   constexpr int hexadecimal = 16;
   if (!class_id.starts_with(root)) return std::nullopt;
-  std::size_t band = 0;
-  const char* end = class_id.data() + class_id.size();
-  const auto [stopped, error] = std::from_chars(class_id.data() + root.size(), end, band, hexadecimal);
-  if (error != std::errc{} || stopped != end || band < first_source_band) return std::nullopt;
-  return band - first_source_band;
+  const auto band = parse_number<std::size_t>(class_id.substr(root.size()), hexadecimal);
+  if (!band || *band < first_source_band) return std::nullopt;
+  return *band - first_source_band;
 }
 
 std::string_view text_of(const Value& value) { return value.is_string() ? value.as_text() : std::string_view(); }
