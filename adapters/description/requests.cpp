@@ -7,6 +7,7 @@
 #include <faultline/formats.hpp>
 #include <faultline/text.hpp>
 
+#include "history/base/lower_case.hpp"
 #include "history/base/phrases.hpp"
 #include "pattern.hpp"
 
@@ -26,8 +27,7 @@ Mapping request_at(Section& section, std::string_view key, const Allowed& allowe
 Texts headers_at(Section& section, const Allowed& allowed, const Texts& common = {}) {
   Texts headers;
   const auto add = [&headers](const std::string& name, const std::string& text) {
-    const auto lower = [](unsigned char c) { return std::tolower(c); };
-    const auto is_same = [&](const auto& header) { return std::ranges::equal(header.first, name, {}, lower, lower); };
+    const auto is_same = [&](const auto& header) { return lower_case(header.first) == lower_case(name); };
     if (std::ranges::none_of(headers, is_same)) headers.emplace(name, text);
   };
   for (const auto& [name, text] : section.texts("headers", allowed)) {

@@ -8,11 +8,11 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <charconv>
 #include <cmath>
 #include <utility>
 
+#include "history/base/lower_case.hpp"
 #include "history/base/parse_number.hpp"
 
 namespace faultline::cli {
@@ -38,8 +38,7 @@ constexpr std::array<std::pair<std::string_view, double>, 5> decimal_units{
 std::optional<bool> parse_flag(std::string_view text) {
   constexpr std::pair<std::string_view, std::string_view> opposites[] = {
       {"true", "false"}, {"yes", "no"}, {"on", "off"}, {"1", "0"}, {"t", "f"}, {"y", "n"}};
-  std::string word(text);
-  for (char& c : word) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  const std::string word = lower_case(text);
   for (const auto& [on, off] : opposites) {
     if (word == on || word == off) return word == on;
   }

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "history/base/lower_case.hpp"
 #include "zip.hpp"
 
 namespace faultline::serve {
@@ -29,13 +30,6 @@ std::string text_of(const nlohmann::json& value) {
   return value.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
-std::string lower(std::string_view text) {
-  std::string out(text);
-  std::transform(out.begin(), out.end(), out.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return out;
-}
-
 // "localhost:8080" and "[::1]:8080" without their port; nothing if that is none.
 std::optional<std::string> name_of(std::string_view host) {
   std::string_view port;
@@ -51,7 +45,7 @@ std::optional<std::string> name_of(std::string_view host) {
   const bool digits = std::all_of(port.begin() + (port.empty() ? 0 : 1), port.end(),
                                   [](unsigned char c) { return std::isdigit(c) != 0; });
   if (!port.empty() && (port.front() != ':' || !digits)) return std::nullopt;
-  return lower(host);
+  return lower_case(host);
 }
 
 bool is_address(const std::string& name) {
@@ -62,7 +56,7 @@ bool is_address(const std::string& name) {
 }  // namespace
 
 Site::Site(std::filesystem::path directory, std::string bound)
-    : directory_(std::move(directory)), bound_(lower(bound)), runs_(directory_) {}
+    : directory_(std::move(directory)), bound_(lower_case(bound)), runs_(directory_) {}
 
 // A page of a foreign name that was rebound to this machine carries that name; an address cannot be rebound.
 bool Site::is_welcome(std::string_view host) const {

@@ -7,6 +7,7 @@
 
 #include <faultline/systems/starter.hpp>
 
+#include "history/base/lower_case.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::systems {
@@ -80,15 +81,10 @@ std::vector<ProtoMethod> proto_methods(const ProtoWords& tokens) {
   return methods;
 }
 
-std::string in_lower_case(std::string text) {
-  std::ranges::transform(text, text.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return text;
-}
-
 // Returns the field that has one of the names, or else the one at that position.
 std::string field_like(const ProtoWords& fields, const ProtoWords& names, std::size_t position) {
   for (const std::string& name : names) {
-    const auto found = std::ranges::find(fields, name, in_lower_case);
+    const auto found = std::ranges::find(fields, name, lower_case);
     if (found != fields.end()) return *found;
   }
   return position < fields.size() ? fields[position] : names.front();
@@ -97,9 +93,9 @@ std::string field_like(const ProtoWords& fields, const ProtoWords& names, std::s
 // A method whose name is one of the words beats one whose name only contains it. Raft's own methods have no key.
 const ProtoMethod* method_like(const std::vector<ProtoMethod>& methods, const ProtoWords& words) {
   const auto rank = [&](const ProtoMethod& method) {
-    const std::string name = in_lower_case(method.name);
+    const std::string name = lower_case(method.name);
     if (std::ranges::count(words, name) > 0) return 2;
-    const bool has_key = std::ranges::count(method.request, "key", in_lower_case) > 0;
+    const bool has_key = std::ranges::count(method.request, "key", lower_case) > 0;
     const auto is_in_name = [&](const std::string& word) { return name.find(word) != std::string::npos; };
     return has_key && std::ranges::any_of(words, is_in_name) ? 1 : 0;
   };

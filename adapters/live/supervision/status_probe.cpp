@@ -5,11 +5,12 @@
 #include <algorithm>
 #include <charconv>
 
+#include "history/base/lower_case.hpp"
+
 namespace faultline::live {
 
 std::string normal_role(std::string role, std::string_view leader_role) {
-  const auto lower = [](unsigned char c) { return std::tolower(c); };
-  if (std::ranges::equal(role, leader_role, {}, lower, lower)) return "leader";
+  if (lower_case(role) == lower_case(leader_role)) return "leader";
   return role == "leader" ? "not leader" : role;
 }
 

@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <cstdlib>
 #include <set>
 #include <span>
@@ -23,6 +22,7 @@
 #include "adapters/run/run_plan.hpp"
 #include "adapters/run/schedule_file.hpp"
 #include "deployment_port.hpp"
+#include "history/base/lower_case.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::cli {
@@ -123,9 +123,7 @@ void warn_of_misleading_names(const Matrix& matrix, Console& console) {
     if (!matrix.simulated(run) && names_no_system(run.options)) with_raftd.insert(run.target);
   }
   for (const std::size_t target : with_raftd) {
-    std::string name = matrix.targets[target].name;
-    std::ranges::transform(name, name.begin(),
-                           [](unsigned char letter) { return static_cast<char>(std::tolower(letter)); });
+    const std::string name = lower_case(matrix.targets[target].name);
     for (const live::TargetFacts& other : std::span(target_facts).subspan(1)) {
       if (name.find(other.name) == std::string::npos) continue;
       console.note(

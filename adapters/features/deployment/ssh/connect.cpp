@@ -12,6 +12,7 @@
 #include <cstdlib>
 
 #include "handles.hpp"
+#include "history/base/lower_case.hpp"
 #include "history/base/phrases.hpp"
 #include "key_format.hpp"
 
@@ -121,8 +122,7 @@ std::string Address::to_string() const { return (user.empty() ? "" : user + "@")
 
 std::string Address::known_name() const {
   if (!host_key_alias.empty()) return host_key_alias;
-  std::string name = host;
-  for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  const std::string name = lower_case(host);
   return port == 22 ? name : "[" + name + "]:" + std::to_string(port);
 }
 

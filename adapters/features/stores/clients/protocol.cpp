@@ -12,6 +12,7 @@
 #include "adapters/description/pattern.hpp"
 #include "adapters/etcd/codec/text.hpp"
 #include "history/base/base64.hpp"
+#include "history/base/lower_case.hpp"
 #include "history/base/phrases.hpp"
 #include "workloads/maelstrom/logs.hpp"
 #include "workloads/padding.hpp"
@@ -88,16 +89,11 @@ std::optional<Value> result_in(std::string body, const Question& question, const
   return !result || question.f == "get" ? result : as_written(*result);
 }
 
-std::string lower_case(std::string text) {
-  std::ranges::transform(text, text.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return text;
-}
-
 bool states_an_error(const Value& value) {
   if (value.is_list()) return !value.as_list().empty();
   if (value.is_map()) return !value.as_map().empty();
   if (!value.is_string()) return !value.is_null() && value != Value(false) && value != Value(0);
-  const std::string text = lower_case(std::string(value.as_text()));
+  const std::string text = lower_case(value.as_text());
   return !text.empty() && text != "ok" && text != "none" && text != "success";
 }
 
@@ -198,7 +194,7 @@ std::optional<Value> pointed_at(Value json, std::string_view pointer) {
 }
 
 bool reads_like_a_refused_login(std::string_view error) {
-  const std::string text = lower_case(std::string(error));
+  const std::string text = lower_case(error);
   const auto says = [&text](const char* words) { return text.find(words) != std::string::npos; };
   return says("authentication failed") || says("access denied for user") || says("wrongpass") ||
          says("authorization violation");

@@ -6,6 +6,7 @@
 #include <faultline/text.hpp>
 
 #include "adapters/live/local/spawn.hpp"
+#include "history/base/lower_case.hpp"
 #include "history/base/phrases.hpp"
 #include "host_keys.hpp"
 #include "node_link.hpp"
@@ -58,8 +59,7 @@ class SshSettings {
 
   // With its tokens expanded; see TOKENS in ssh_config(5). `is_path`: also `~` and ${VARIABLE}.
   std::vector<std::string> expanded(const std::string& setting, bool is_path) {
-    std::string name = setting;
-    for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    const std::string name = lower_case(setting);
     std::vector<std::string> all;
     for (const std::string& value : values_.contains(name) ? values_.at(name) : std::vector<std::string>()) {
       const bool is_at_home = is_path && value.starts_with("~/");
