@@ -33,15 +33,23 @@ struct Application {
     return active.on.back();
   }
   // Files that may rot: none that the daemon writes to, or wrote to when it ended, for what is torn there is not told from what rotted.
-  std::shared_ptr<Inode> rotting_file(NodeIndex node, const std::string& glob) {
+  // Picks one and counts the node as damaged, or else skips the node and returns null.
+  std::shared_ptr<Inode> take_file_to_rot(NodeIndex node, const std::string& glob) {
+    if (!may_rot(node)) return nullptr;
     std::vector<std::shared_ptr<Inode>> found;
     for (const auto& [path, inode] : engine.nodes[node].image.files()) {
       const bool is_free = inode->open == 0 && !inode->was_open;
       if (glob_matches(glob, path) && !inode->bytes().empty() && (is_free || engine.options.beyond_model))
         found.push_back(inode);
     }
-    if (found.empty()) return nullptr;
-    return found[active.rng.below(found.size())];
+    if (found.empty()) {
+      skip(node, "has no matching file that is closed");
+      return nullptr;
+    }
+    auto file = found[active.rng.below(found.size())];
+    take(node);
+    engine.nodes[node].is_rotten = engine.nodes[node].has_suffered = true;
+    return file;
   }
   // A disk may be damaged only while a majority of the members keeps undamaged ones.
   bool may_rot(NodeIndex node) {
@@ -299,14 +307,8 @@ Result<Value> Application::operator()(const action::BitFlip& asked) {
   std::int64_t flipped = 0;
   Fields files;
   for (const NodeIndex node : active.aimed_at) {
-    if (!may_rot(node)) continue;
-    const auto file = rotting_file(node, asked.file);
-    if (!file) {
-      skip(node, "has no matching file that is closed");
-      continue;
-    }
-    take(node);
-    engine.nodes[node].is_rotten = engine.nodes[node].has_suffered = true;
+    const auto file = take_file_to_rot(node, asked.file);
+    if (!file) continue;
     files.emplace_back(name(node), file->path);
     for (std::uint64_t i = 0; i < asked.bits; ++i, ++flipped) {
       const auto bit = static_cast<unsigned>(active.rng.below(8));
@@ -321,14 +323,8 @@ Result<Value> Application::operator()(const action::Truncate& asked) {
   std::uint64_t bytes = 0;
   Fields files;
   for (const NodeIndex node : active.aimed_at) {
-    if (!may_rot(node)) continue;
-    const auto file = rotting_file(node, asked.file);
-    if (!file) {
-      skip(node, "has no matching file that is closed");
-      continue;
-    }
-    take(node);
-    engine.nodes[node].is_rotten = engine.nodes[node].has_suffered = true;
+    const auto file = take_file_to_rot(node, asked.file);
+    if (!file) continue;
     files.emplace_back(name(node), file->path);
     const std::uint64_t less = std::min<std::uint64_t>(asked.bytes, file->bytes().size());
     bytes += less;
