@@ -131,6 +131,7 @@ void add_property(std::vector<Property>& sum, const Property& property) {
   same->count += property.count;
   same->attempts += property.attempts;
   same->slowest = std::max(same->slowest, property.slowest);
+  if (same->limit == Duration()) same->limit = property.limit;
 }
 
 std::vector<Property> read_properties(std::string_view json) {

@@ -68,6 +68,21 @@ TEST(Totals, AreTheSumsOfWhatTheStoredRunsSay) {
   }
 }
 
+TEST(Totals, AHuntMustSeeAFailoverSucceedOnlyIfThatHasALimit) {
+  Matrix matrix = read_matrix("m.toml", "name = 'm'\n[matrix]\ntarget = 'etcd'\nseeds = '1..1'").value();
+  matrix.hunt.emplace();
+  for (const Duration limit : {Duration(), Duration(std::chrono::seconds(10))}) {
+    GoalSums sums(matrix);
+    Record record{.outcome = Outcome::valid};
+    record.goals = {{.name = "model", .attempts = 1, .count = 1}};
+    record.properties = {{.id = "failover", .claim = "M"}};
+    sums.add(record);
+    record.properties = {{.id = "failover", .claim = "M", .attempts = 1, .limit = limit}};
+    sums.add(record_from(to_line(record, true)).value());
+    EXPECT_EQ(sums.properties(true).at(0).makes_unknown(), limit > Duration());
+  }
+}
+
 TEST(Totals, AHuntHasOneCountOfLeaderChangesAndCallsTheOtherSituationsLowerBounds) {
   HuntState state;
   state.episodes.lacks = {{"new-leader", ""}, {"replaced-entries", ""}};

@@ -63,7 +63,9 @@ std::vector<Property> GoalSums::properties(bool is_whole) const {
   std::vector<Property> all = properties_;
   for (Property& property : all) {
     // One run may be too short for what it attempts, but a whole hunt must have seen it succeed.
-    const bool was_attempted = matrix_.hunt && (property.attempts > 0 || property.id == "episodes");
+    // A failover without a limit is only measured, so it never counts as a success.
+    const bool can_succeed = property.id != "failover" || property.limit > Duration();
+    const bool was_attempted = matrix_.hunt && can_succeed && (property.attempts > 0 || property.id == "episodes");
     property.is_required = is_whole && (property.is_required || was_attempted);
   }
   return all;
