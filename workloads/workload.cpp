@@ -236,7 +236,7 @@ struct WorkloadRow {
   Result<Work> (*work)(const Rng& rng, const WorkloadOptions& options);
 };
 
-// The command line, campaigns, targets and the simulator know a workload by its row alone.
+// A row is enough for the command line, campaigns, hunts and the built-in targets.
 constexpr WorkloadRow workload_rows[] = {
     {{"register", "register", "reads and writes of unique values on many keys", Objects::values, "read|write"},
      use_registers},

@@ -31,6 +31,13 @@ using PlacePair = std::pair<Place, Place>;  // from, to
 using Fields = std::vector<Value::Entry>;
 inline Value number(std::uint64_t n) { return static_cast<std::int64_t>(n); }
 
+// The faults that the simulator has. It refuses any other.
+using SimulatedAction =
+    std::variant<action::Partition, action::Clog, action::SwizzleClog, action::Packet, action::Kill, action::Restart,
+                 action::Pause, action::Pressure, action::Membership, action::Clock, action::CrashPoint,
+                 action::IoError, action::FsyncError, action::FullDisk, action::SlowDisk, action::BitFlip,
+                 action::Truncate, action::Wipe>;
+
 // A fault that was applied and not healed yet.
 struct Active {
   // What it keeps of one node.
@@ -46,7 +53,7 @@ struct Active {
 
   std::uint64_t id = 0;
   Fault fault;
-  action::Any asked;
+  SimulatedAction asked;
   std::vector<NodeIndex> aimed_at;  // the nodes that the fault names
   std::vector<On> on;
   std::vector<NodeIndex> down;       // nodes it keeps down
@@ -218,7 +225,7 @@ struct Engine {
 
   // --- faults (faults.cpp, heal.cpp) ----------------------------------------------------------------------------------------------------
   // What the fault asks for, if this world can do that.
-  [[nodiscard]] Result<action::Any> accept(const Fault& fault) const;
+  [[nodiscard]] Result<SimulatedAction> accept(const Fault& fault) const;
   Result<Value> apply(const Fault& fault);
   Result<Value> heal(const Fault& fault);
   Result<Value> heal_active(std::uint64_t id);

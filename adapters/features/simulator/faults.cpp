@@ -86,10 +86,6 @@ struct Application {
   Result<Value> operator()(const action::Packet& asked);
   Result<Value> operator()(const action::Kill& asked);
   Result<Value> operator()(const action::Restart& asked);
-  Result<Value> operator()(const action::Upgrade&) { FL_ASSERT(false && "Engine::accept refuses it"); }
-  Result<Value> operator()(const action::Administer&) { FL_ASSERT(false && "Engine::accept refuses it"); }
-  Result<Value> operator()(const action::Load&) { FL_ASSERT(false && "Engine::accept refuses it"); }
-  Result<Value> operator()(const action::Gate&) { FL_ASSERT(false && "Engine::accept refuses it"); }
   Result<Value> operator()(const action::Pause& asked);
   Result<Value> operator()(const action::Clock& asked);
   Result<Value> operator()(const action::BitFlip& asked);

@@ -103,10 +103,6 @@ struct Healing {
     for (const auto& [node, boot] : active.restarted) restarted.emplace_back(engine.nodes[node].name, number(boot));
     for (const NodeIndex node : active.down) start(node);
   }
-  void operator()(const action::Upgrade&) {}     // it is never applied
-  void operator()(const action::Administer&) {}  // nor is this
-  void operator()(const action::Load&) {}        // nor this
-  void operator()(const action::Gate&) {}        // nor this
   void operator()(const action::Pause&) {
     Fields resumed;
     std::uint64_t held = 0;

@@ -22,7 +22,11 @@ struct Refusal {
     return Error::bad_input(fmt::format("fault '{}' names no node", fault.kind), "name its nodes, or a target");
   }
 
-  Result<void> operator()(const auto&) const { return hits_somebody(); }
+  template <class Action>
+  Result<void> operator()(const Action&) const {
+    if (std::is_constructible_v<SimulatedAction, Action>) return hits_somebody();
+    return Error::bad_input(fmt::format("fault '{}' is not available in the simulator", fault.kind), "run it live");
+  }
   Result<void> operator()(const action::Partition&) const { return {}; }
   Result<void> operator()(const action::SwizzleClog& swizzle) const {
     if (std::all_of(swizzle.turns.begin(), swizzle.turns.end(), [](const auto& turn) { return turn.from <= turn.to; }))
@@ -55,12 +59,6 @@ struct Refusal {
     const std::string name = slow.snapshot_call ? "'snapshot_call'" : "'nth'";
     return Error::bad_input("fault 'slow_disk' with " + name + " is not available in the simulator", "remove " + name);
   }
-  Result<void> operator()(const action::Administer&) const {
-    return Error::bad_input("fault 'action' is not available in the simulator", "run it live");
-  }
-  Result<void> operator()(const action::Load&) const {
-    return Error::bad_input("fault 'load' is not available in the simulator", "run it live");
-  }
   Result<void> operator()(const action::Gate&) const {
     return Error::bad_input("fault 'gate' is not available in the simulator", "use `faultline suite`");
   }
@@ -92,13 +90,17 @@ struct Refusal {
 
 }  // namespace
 
-Result<action::Any> Engine::accept(const Fault& fault) const {
+Result<SimulatedAction> Engine::accept(const Fault& fault) const {
   std::vector<NodeName> names = options.nodes;
   names.insert(names.end(), options.spares.begin(), options.spares.end());
   auto wanted = action::read(fault, names);
-  if (!wanted) return wanted;
+  if (!wanted) return wanted.error();
   if (auto possible = std::visit(Refusal{*this, fault}, wanted.value()); !possible) return possible.error();
-  return wanted;
+  const auto simulated = []<class Action>(const Action& asked) -> SimulatedAction {
+    if constexpr (std::is_constructible_v<SimulatedAction, Action>) return asked;
+    FL_ASSERT(false && "Refusal lets no other fault pass");
+  };
+  return std::visit(simulated, wanted.value());
 }
 
 }  // namespace faultline::sim

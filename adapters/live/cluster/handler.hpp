@@ -34,8 +34,8 @@ class FaultHandler {
     let_nodes_start();
     return heal();
   }
-  // Whether only its own heal() ends it; of other faults it is enough to reset network, clocks and daemons.
-  [[nodiscard]] virtual bool needs_healing() const { return false; }
+  // Whether only its own heal() ends it. For other faults, heal_all() resets the network, clocks, daemons and members.
+  [[nodiscard]] virtual bool needs_healing() const { return true; }
   // Whether it changes the members or restarts them in turn. Such faults are applied and healed one at a time.
   [[nodiscard]] virtual bool is_procedure() const { return false; }
   // The cluster is torn down: lets go of what could keep a daemon from ending.

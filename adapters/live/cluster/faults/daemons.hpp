@@ -13,6 +13,8 @@ class Handler<action::Kill> final : public FaultHandler {
   Handler(Cluster& cluster, const Fault& fault, const action::Kill& asked)
       : FaultHandler(cluster, fault), loss_(asked.loss), hold_(asked.hold) {}
 
+  bool needs_healing() const override { return false; }
+
   Result<void> check() const override {
     if (loss_ == DiskLoss::keep) return {};
     for (const std::size_t at : cluster_.is_set_up() ? aimed_at() : Indices()) {
@@ -119,6 +121,8 @@ class Handler<action::Pause> final : public FaultHandler {
  public:
   Handler(Cluster& cluster, const Fault& fault, const action::Pause&) : FaultHandler(cluster, fault) {}
 
+  bool needs_healing() const override { return false; }
+
   Result<Value> apply() override {
     Fields paused;
     for (const std::size_t at : aimed_at()) {
@@ -179,7 +183,6 @@ class Handler<action::Pressure> final : public FaultHandler {
     return to_value(value);
   }
 
-  bool needs_healing() const override { return true; }
   void release() override { pressures_.clear(); }
   void daemon_started(std::size_t at) override {
     for (std::size_t i = 0; i < pressures_.size(); ++i) {

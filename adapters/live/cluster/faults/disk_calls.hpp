@@ -101,7 +101,6 @@ class RuleHandler : public FaultHandler {
     return to_value(did_);
   }
 
-  bool needs_healing() const override { return true; }
   void release() override {
     for (std::size_t i = 0; i < taken_.size(); ++i) (void)node(taken_[i]).disk->remove(ids_[i]).ok();
   }

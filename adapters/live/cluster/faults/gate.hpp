@@ -27,8 +27,6 @@ class Handler<action::Gate> final : public FaultHandler {
     const Gate::Counters counters = cluster_.network->gate()->release();
     return Value::map({{"gated_messages", counters.passed + counters.lost}, {"lost_messages", counters.lost}});
   }
-
-  [[nodiscard]] bool needs_healing() const override { return true; }
 };
 
 }  // namespace faultline::live

@@ -12,6 +12,8 @@ class Handler<action::Load> final : public FaultHandler {
   Handler(Cluster& cluster, const Fault& fault, const action::Load& asked)
       : FaultHandler(cluster, fault), asked_(asked) {}
 
+  bool needs_healing() const override { return false; }
+
   Result<Value> apply() override {
     if (asked_.pattern != action::Load::Pattern::burst) return Value::map({{"throttled", 1}});
     const std::size_t at = aimed_at().front();

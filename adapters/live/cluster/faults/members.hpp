@@ -21,6 +21,8 @@ class Handler<action::Membership> final : public FaultHandler {
         promotes_(asked.promotes),
         contact_(asked.contact) {}
 
+  bool needs_healing() const override { return false; }
+
   Result<void> check() const override {
     if (cluster_.options.membership) return machines_can(Ability::joining);
     return Error::bad_input(
@@ -95,6 +97,8 @@ template <>
 class Handler<action::Wipe> final : public FaultHandler {
  public:
   Handler(Cluster& cluster, const Fault& fault, const action::Wipe&) : FaultHandler(cluster, fault) {}
+
+  bool needs_healing() const override { return false; }
 
   Result<void> check() const override {
     if (cluster_.options.membership) return machines_can(Ability::joining);

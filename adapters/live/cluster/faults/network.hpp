@@ -10,6 +10,8 @@ namespace faultline::live {
 
 class NetworkHandler : public FaultHandler {
  public:
+  bool needs_healing() const override { return false; }
+
   Result<Value> heal() override {
     if (auto loaded = load(); !loaded) return loaded.error();
     Fields did;

@@ -42,6 +42,8 @@ class LearnerHandler final : public FaultHandler {
 
   bool is_procedure() const override { return true; }
 
+  bool needs_healing() const override { return false; }
+
   Result<Value> apply() override {
     // A growing membership takes the first spare.
     const std::size_t spare = cluster_.nodes.size() - 1;
@@ -65,6 +67,8 @@ class LearnerHandler final : public FaultHandler {
 class ForceNewClusterHandler final : public FaultHandler {
  public:
   using FaultHandler::FaultHandler;
+
+  bool needs_healing() const override { return false; }
 
   Result<void> check() const override {
     if (cluster_.options.nodes.size() > 1) return {};

@@ -14,6 +14,7 @@ namespace faultline::live {
 class RoundHandler : public FaultHandler {
  public:
   bool is_procedure() const override { return true; }
+  bool needs_healing() const override { return false; }
 
  protected:
   RoundHandler(Cluster& cluster, const Fault& fault, const action::Restart& asked)

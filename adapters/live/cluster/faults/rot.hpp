@@ -68,8 +68,6 @@ class RotHandler : public FaultHandler {
     return to_value(value);
   }
 
-  bool needs_healing() const override { return true; }
-
  protected:
   RotHandler(Cluster& cluster, const Fault& fault, RotSpec rot, const char* counter, bool is_lasting)
       : FaultHandler(cluster, fault), rot_(std::move(rot)), counter_(counter), is_lasting_(is_lasting) {}
