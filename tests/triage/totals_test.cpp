@@ -74,11 +74,12 @@ TEST(Totals, AHuntMustSeeAFailoverSucceedOnlyIfThatHasALimit) {
   for (const Duration limit : {Duration(), Duration(std::chrono::seconds(10))}) {
     GoalSums sums(matrix);
     Record record{.outcome = Outcome::valid};
+    record.index = 0;
     record.goals = {{.name = "model", .attempts = 1, .count = 1}};
     record.properties = {{.id = "failover", .claim = "M"}};
     sums.add(record);
     record.properties = {{.id = "failover", .claim = "M", .attempts = 1, .limit = limit}};
-    sums.add(record_from(to_line(record, true)).value());
+    sums.add(record);
     EXPECT_EQ(sums.properties(true).at(0).makes_unknown(), limit > Duration());
   }
 }
