@@ -30,16 +30,10 @@ void Engine::dispatch_to_client(const Event& invocation) {
   slot.process = invocation.process;
   slot.pending = invocation;
   slot.started = now;
-  Item item;
-  item.kind = Item::Kind::client_start;
-  item.peer = worker;
-  queue.push(now, std::move(item));
+  queue.push(now, {.kind = Item::Kind::client_start, .peer = worker});
   if (slot.limit_queued) return;
   slot.limit_queued = true;
-  Item limit;
-  limit.kind = Item::Kind::client_limit;
-  limit.peer = worker;
-  queue.push(now + options.operation_limit.count(), std::move(limit));
+  queue.push(now + options.operation_limit.count(), {.kind = Item::Kind::client_limit, .peer = worker});
 }
 
 void Engine::start_client(std::uint32_t worker) {
@@ -64,10 +58,7 @@ void Engine::limit_client(const Item& item) {
   const Ticks due = slot.started + options.operation_limit.count();
   if (now < due) {
     slot.limit_queued = true;
-    Item again;
-    again.kind = Item::Kind::client_limit;
-    again.peer = item.peer;
-    queue.push(due, std::move(again));
+    queue.push(due, {.kind = Item::Kind::client_limit, .peer = item.peer});
     return;
   }
   note_event(item);
@@ -99,36 +90,26 @@ void Engine::arrive_request(Item&& item) {
 
 void Engine::send_back(Item::Kind kind, std::uint32_t worker) {
   const ClientSlot& slot = clients[worker];
-  Item item;
-  item.kind = kind;
-  item.node = slot.node;
-  item.peer = worker;
-  item.number = slot.number;
+  Item item{.kind = kind, .node = slot.node, .peer = worker, .number = slot.number};
   transmit(link_between(slot.node, static_cast<Place>(nodes.size() + worker)), std::move(item));
 }
 
 void Engine::send_up(std::uint32_t worker, std::string bytes) {
   ClientSlot& slot = clients[worker];
   ++slot.out;
-  Item item;
-  item.kind = Item::Kind::request;
-  item.node = slot.node;
-  item.peer = worker;
-  item.number = slot.number;
-  item.id = slot.boot;
-  item.bytes = std::move(bytes);
+  Item item{.kind = Item::Kind::request,
+            .node = slot.node,
+            .peer = worker,
+            .number = slot.number,
+            .id = slot.boot,
+            .bytes = std::move(bytes)};
   transmit(link_between(static_cast<Place>(nodes.size() + worker), slot.node), std::move(item));
 }
 
 void Engine::hang_up(std::uint32_t worker) {
   ClientSlot& slot = clients[worker];
   if (slot.boot != ClientSlot::closed && slot.boot != ClientSlot::dead) {
-    Item item;
-    item.kind = Item::Kind::closed;
-    item.node = slot.node;
-    item.peer = worker;
-    item.number = slot.number;
-    item.id = slot.boot;
+    Item item{.kind = Item::Kind::closed, .node = slot.node, .peer = worker, .number = slot.number, .id = slot.boot};
     transmit(link_between(static_cast<Place>(nodes.size() + worker), slot.node), std::move(item));
   }
   ++slot.number;
@@ -198,11 +179,8 @@ void ClientSurroundings::wake_at(Instant at) {
   if (at == Instant::max()) return;
   // Alarms have numbers, so that one that was replaced is known when it comes.
   slot.alarm = ++engine_.last_alarm;
-  Item item;
-  item.kind = Item::Kind::client_wake;
-  item.peer = client_;
-  item.id = slot.alarm;
-  engine_.queue.push(std::max<std::int64_t>(engine_.now, at.time_since_epoch().count()), std::move(item));
+  engine_.queue.push(std::max<std::int64_t>(engine_.now, at.time_since_epoch().count()),
+                     {.kind = Item::Kind::client_wake, .peer = client_, .id = slot.alarm});
 }
 
 Rng ClientSurroundings::fork(std::string_view name) const {

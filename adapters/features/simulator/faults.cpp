@@ -170,11 +170,7 @@ Result<Value> Application::operator()(const action::SwizzleClog& asked) {
     for (const std::uint32_t link : engine.links_of(engine.index_of(asked.turns[i].node))) active.links.push_back(link);
     for (const auto& [kind, at] :
          {std::pair(Item::Kind::clog_begin, asked.turns[i].from), std::pair(Item::Kind::clog_end, asked.turns[i].to)}) {
-      Item item;
-      item.kind = kind;
-      item.number = i;
-      item.id = active.id;
-      engine.queue.push(engine.now + at.count(), std::move(item));
+      engine.queue.push(engine.now + at.count(), {.kind = kind, .number = i, .id = active.id});
     }
   }
   std::sort(active.links.begin(), active.links.end());
@@ -221,10 +217,7 @@ Result<Value> Application::operator()(const action::Restart&) {
   for (const NodeIndex node : active.aimed_at) {
     if (is_up(node)) waiting.push_back(name(node));
   }
-  Item item;
-  item.kind = Item::Kind::restart;
-  item.id = active.id;
-  engine.queue.push(engine.now, std::move(item));
+  engine.queue.push(engine.now, {.kind = Item::Kind::restart, .id = active.id});
   return taken("restarting", std::move(waiting));
 }
 
@@ -407,12 +400,7 @@ void Engine::advance_restart(const Item& item) {
   Active* fault = find_active(item.id);
   if (fault == nullptr || is_frozen) return;
   note_event(item);
-  const auto go_on = [&](Ticks after) {
-    Item next;
-    next.kind = Item::Kind::restart;
-    next.id = item.id;
-    queue.push(now + after, std::move(next));
-  };
+  const auto go_on = [&](Ticks after) { queue.push(now + after, {.kind = Item::Kind::restart, .id = item.id}); };
   if (!fault->down.empty()) {
     const NodeIndex node = std::exchange(fault->down, {}).front();
     Fields restarted, refused;

@@ -29,9 +29,7 @@ void Engine::change(std::vector<MemberTask::Step> steps, std::string label, bool
 
 void Engine::advance_members_at(Ticks time) {
   if (std::exchange(members_queued, true)) return;
-  Item item;
-  item.kind = Item::Kind::members;
-  queue.push(time, std::move(item));
+  queue.push(time, {.kind = Item::Kind::members});
 }
 
 void Engine::give_up_tasks() {
@@ -86,10 +84,7 @@ void Engine::remove(NodeIndex index) {
   node.retires_at = now;
   if (rng.chance(0.5)) return retire(index);
   node.retires_at += static_cast<Ticks>(rng.below(static_cast<std::uint64_t>(options.membership_limit.count()) + 1));
-  Item item;
-  item.kind = Item::Kind::retire;
-  item.node = index;
-  queue.push(node.retires_at, std::move(item));
+  queue.push(node.retires_at, {.kind = Item::Kind::retire, .node = index});
 }
 
 // Of a node that was removed. No effect on any other.

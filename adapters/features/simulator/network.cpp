@@ -93,10 +93,12 @@ bool Engine::cross_faults(Link& link, Item& item, Ticks& arrival, bool& out_of_o
       ++link.counters.corrupted;
     }
     if (rules.duplicate > 0 && fault->rng.chance(rules.duplicate)) {
-      Item copy;
-      copy.kind = item.kind;
-      copy.node = item.node, copy.peer = item.peer, copy.number = item.number, copy.link = item.link;
-      copy.bytes = item.bytes;
+      Item copy{.kind = item.kind,
+                .node = item.node,
+                .peer = item.peer,
+                .number = item.number,
+                .link = item.link,
+                .bytes = item.bytes};
       queue.push(arrival + draw_delay(fault->rng, rules.delay.count(),
                                       std::max(rules.jitter.count(), options.network.jitter.count())),
                  std::move(copy));

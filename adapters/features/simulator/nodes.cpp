@@ -116,11 +116,7 @@ void Engine::arm(NodeIndex index) {
   const Ticks due = std::max(node.mono.when(node.alarm, now), node.last_wake + wake_spacing);
   if (due >= node.queued) return;
   node.queued = due;
-  Item item;
-  item.kind = Item::Kind::wake;
-  item.node = index;
-  item.number = node.boot;
-  queue.push(due, std::move(item));
+  queue.push(due, {.kind = Item::Kind::wake, .node = index, .number = node.boot});
 }
 
 void Engine::wake(Item&& item) {
@@ -163,10 +159,7 @@ bool Engine::hold_back(Node& node, Item& item) {
   node.held.push_back(std::move(item));
   if (node.pauses == 0 && !node.is_releasing) {
     node.is_releasing = true;
-    Item next;
-    next.kind = Item::Kind::release;
-    next.node = index;
-    queue.push(std::max(now, node.busy_until), std::move(next));
+    queue.push(std::max(now, node.busy_until), {.kind = Item::Kind::release, .node = index});
   }
   return true;
 }
@@ -182,10 +175,7 @@ void Engine::release(NodeIndex index) {
   node.busy_until = now + node.cost;
   if (!node.held.empty()) {
     node.is_releasing = true;
-    Item next;
-    next.kind = Item::Kind::release;
-    next.node = index;
-    queue.push(node.busy_until, std::move(next));
+    queue.push(node.busy_until, {.kind = Item::Kind::release, .node = index});
   }
   run_at_node(std::move(item));
 }
@@ -274,12 +264,8 @@ void Surroundings::after(Duration cost, Work work) {
     const Ticks usual = std::max<Ticks>(engine_.options.event_cost.count(), 1);
     time = time / usual * node.cost + time % usual * node.cost / usual;
   }
-  Item item;
-  item.kind = Item::Kind::work;
-  item.node = node_;
-  item.number = boot_;
-  item.work = std::move(work);
-  engine_.queue.push(engine_.now + time, std::move(item));
+  engine_.queue.push(engine_.now + time,
+                     {.kind = Item::Kind::work, .node = node_, .number = boot_, .work = std::move(work)});
 }
 
 bool Surroundings::is_traced() const { return engine_.records_flights; }
@@ -289,12 +275,8 @@ void Surroundings::send(NodeIndex to, std::string_view kind, std::string bytes, 
   if (engine.nodes[node_].is_doomed || to == node_ || to >= engine.nodes.size()) return;
   if (engine.records_all)
     engine.happen(Happening::Kind::sent, node_, fmt::format("{}, {} bytes", kind, bytes.size()), to);
-  Item item;
-  item.kind = Item::Kind::frame;
-  item.node = to;
-  item.peer = node_;
-  item.number = engine.nodes[to].boot;
-  item.bytes = std::move(bytes);
+  Item item{
+      .kind = Item::Kind::frame, .node = to, .peer = node_, .number = engine.nodes[to].boot, .bytes = std::move(bytes)};
   if (constexpr std::size_t most = 1'000'000; engine.records_flights && engine.flights.size() < most) {
     engine.flights.push_back({node_, to, Instant(Duration(engine.now)), {}, fmt::format("{} {}", kind, fields)});
     item.flight = static_cast<std::uint32_t>(engine.flights.size());
@@ -308,12 +290,8 @@ void Surroundings::reply(Connection to, std::string bytes) {
   if (engine.nodes[node_].is_doomed || to.client >= engine.clients.size()) return;
   const ClientSlot& slot = engine.clients[to.client];
   if (slot.number != to.number || slot.node != node_ || slot.boot != boot_) return;
-  Item item;
-  item.kind = Item::Kind::reply;
-  item.node = node_;
-  item.peer = to.client;
-  item.number = to.number;
-  item.bytes = std::move(bytes);
+  Item item{
+      .kind = Item::Kind::reply, .node = node_, .peer = to.client, .number = to.number, .bytes = std::move(bytes)};
   engine.transmit(engine.link_between(node_, static_cast<Place>(engine.nodes.size() + to.client)), std::move(item));
 }
 

@@ -34,10 +34,7 @@ void Engine::ask_nemesis() {
   if (asked.empty() || settling) return;
   const Event invocation = std::move(asked.front());
   asked.pop_front();
-  Item item;
-  item.kind = Item::Kind::nemesis;
-  item.id = invocation.value.hash();
-  note_event(item);
+  note_event({.kind = Item::Kind::nemesis, .id = invocation.value.hash()});
   const std::size_t before = tasks.size();
   Event completion = nemesis.perform(invocation, port);
   const bool heals_all = invocation.f == "heal-all";
@@ -49,9 +46,7 @@ void Engine::ask_nemesis() {
   }
   finish_event(std::move(completion));
   if (asked.empty()) return;
-  Item next;
-  next.kind = Item::Kind::nemesis;
-  queue.push(now, std::move(next));
+  queue.push(now, {.kind = Item::Kind::nemesis});
 }
 
 void Engine::settle_nemesis(const Result<Value>& result) {
@@ -61,9 +56,7 @@ void Engine::settle_nemesis(const Result<Value>& result) {
     completion = with_done(std::move(completion), probe());
   }
   finish_event(std::move(completion));
-  Item next;
-  next.kind = Item::Kind::nemesis;
-  queue.push(now, std::move(next));
+  queue.push(now, {.kind = Item::Kind::nemesis});
 }
 
 // --- schedules --------------------------------------------------------------------------------------------------------------
@@ -125,10 +118,7 @@ Result<void> Engine::watch(const Schedule& schedule) {
 
 void Engine::trigger(std::size_t index, Duration after, bool at_once) {
   if (at_once && after <= Duration::zero()) return begin_decision(index);
-  Item item;
-  item.kind = Item::Kind::decision_begin;
-  item.id = index;
-  queue.push(now + std::max<Ticks>(after.count(), 0), std::move(item));
+  queue.push(now + std::max<Ticks>(after.count(), 0), {.kind = Item::Kind::decision_begin, .id = index});
 }
 
 void Engine::note_decision(const Watched& decision, std::string_view prefix, const Result<Value>& done) {
@@ -173,10 +163,7 @@ void Engine::begin_decision(std::size_t index) {
     };
   }
   if (!decision.lasts) return;
-  Item item;
-  item.kind = Item::Kind::decision_end;
-  item.id = index;
-  queue.push(now + decision.lasts->count(), std::move(item));
+  queue.push(now + decision.lasts->count(), {.kind = Item::Kind::decision_end, .id = index});
 }
 
 void Engine::end_decision(std::size_t index) {

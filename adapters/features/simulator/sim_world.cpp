@@ -28,9 +28,7 @@ Instant SimWorld::now() const { return Instant(Duration(engine_->now)); }
 void SimWorld::dispatch(const Event& invocation) {
   if (invocation.process != nemesis_process) return engine_->dispatch_to_client(invocation);
   engine_->asked.push_back(invocation);
-  Item item;
-  item.kind = Item::Kind::nemesis;
-  engine_->queue.push(engine_->now, std::move(item));
+  engine_->queue.push(engine_->now, {.kind = Item::Kind::nemesis});
 }
 
 std::optional<Event> SimWorld::next_completion(Instant until) {
