@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "engine.hpp"
+#include "history/value_parts.hpp"
 
 namespace faultline::sim {
 
@@ -203,12 +204,9 @@ Result<Value> Application::operator()(const action::Kill& asked) {
   }
   auto result = taken("killed", std::move(killed));
   if (!result || active.loss.pages + active.loss.entries == 0) return result;
-  const auto entries = result.value().as_map();
-  Fields fields(entries.begin(), entries.end());
-  fields.emplace_back("rolled_back_pages", number(active.loss.pages));
-  fields.emplace_back("undone_entries", number(active.loss.entries));
-  active.loss = {};
-  return Value::map(std::move(fields));
+  const LossReport loss = std::exchange(active.loss, {});
+  const Value with_pages = with_entry(result.value(), "rolled_back_pages", number(loss.pages));
+  return with_entry(with_pages, "undone_entries", number(loss.entries));
 }
 
 // The first goes down when this event is over, the others each in its turn.

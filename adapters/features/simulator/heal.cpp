@@ -15,6 +15,12 @@ std::uint64_t milliseconds(Ticks skew) {
   return static_cast<std::uint64_t>((size + one - 1) / one);
 }
 
+Value with_restarts(Fields fields, Fields restarted, Fields refused) {
+  if (!restarted.empty()) fields.emplace_back("restarted", Value::map(std::move(restarted)));
+  if (!refused.empty()) fields.emplace_back("refused", Value::map(std::move(refused)));
+  return Value::map(std::move(fields));
+}
+
 struct Healing {
   Engine& engine;
   Active& active;
@@ -182,12 +188,6 @@ struct Healing {
     }
     add("slowed_events", slowed);
   }
-
-  Value finish() {
-    if (!restarted.empty()) fields.emplace_back("restarted", Value::map(std::move(restarted)));
-    if (!refused.empty()) fields.emplace_back("refused", Value::map(std::move(refused)));
-    return Value::map(std::move(fields));
-  }
 };
 
 }  // namespace
@@ -222,7 +222,7 @@ Result<Value> Engine::heal_active(std::uint64_t id) {
   happen(Happening::Kind::healed, no_node, to_value(healed->fault).to_string());
   Healing healing{*this, *healed, {}, {}, {}};
   std::visit(healing, healed->asked);
-  return healing.finish();
+  return with_restarts(std::move(healing.fields), std::move(healing.restarted), std::move(healing.refused));
 }
 
 void Engine::clear_link(std::uint32_t index) {
@@ -296,8 +296,7 @@ Result<Value> Engine::probe() {
   }
   if (!left.empty()) return Error::environment(std::move(left));
   Fields fields{{"reachable_pairs", reachable}, {"running", Value::list(std::move(running_nodes))}};
-  if (!refused.empty()) fields.emplace_back("refused", Value::map(std::move(refused)));
-  return Value::map(std::move(fields));
+  return with_restarts(std::move(fields), {}, std::move(refused));
 }
 
 Result<Value> Engine::heal_core(std::span<const NodeIndex> core) {
@@ -318,10 +317,7 @@ Result<Value> Engine::heal_core(std::span<const NodeIndex> core) {
   for (const auto& each : active) std::erase_if(each->down, in_core);
   Fields restarted, refused;
   for (const NodeIndex node : core) restart(node, restarted, refused);
-  Fields fields;
-  if (!restarted.empty()) fields.emplace_back("restarted", Value::map(std::move(restarted)));
-  if (!refused.empty()) fields.emplace_back("refused", Value::map(std::move(refused)));
-  return Value::map(std::move(fields));
+  return with_restarts({}, std::move(restarted), std::move(refused));
 }
 
 }  // namespace faultline::sim

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "engine.hpp"
+#include "history/value_parts.hpp"
 
 namespace faultline::sim {
 
@@ -14,14 +15,10 @@ namespace {
 // The completion's value with what a change of members came to.
 Event with_done(Event completion, const Result<Value>& result) {
   if (!result) return completion.with("error", result.error().to_string());
-  std::vector<Value::Entry> entries;
-  if (completion.value.is_map()) entries.assign(completion.value.as_map().begin(), completion.value.as_map().end());
-  std::vector<Value::Entry> done;
-  if (const Value& before = completion.value.get("done"); before.is_map())
-    done.assign(before.as_map().begin(), before.as_map().end());
+  const auto before = entries_in(completion.value.get("done"));
+  Fields done(before.begin(), before.end());
   done.insert(done.end(), result.value().as_map().begin(), result.value().as_map().end());
-  entries.emplace_back("done", Value::map(std::move(done)));
-  completion.value = Value::map(std::move(entries));
+  completion.value = with_entry(completion.value, "done", Value::map(std::move(done)));
   return completion;
 }
 

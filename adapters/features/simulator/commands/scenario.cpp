@@ -12,6 +12,7 @@
 
 #include "adapters/platform/read_file.hpp"
 #include "history/base/parse_number.hpp"
+#include "history/stored_fields.hpp"
 
 namespace faultline::cli {
 
@@ -106,11 +107,7 @@ Result<ScenarioFile> scenario_from_value(const Value& value) {
     if (!text) return text.error();
     *into = std::move(text).value();
   }
-  if (value.get("story").is_list()) {
-    for (const Value& sentence : value.get("story").as_list()) {
-      if (sentence.is_string()) scenario.story.emplace_back(sentence.as_text());
-    }
-  }
+  stored_fields::read_field(scenario.story, value.get("story"));
   if (auto expected = read_expectations(value.get("expect"), scenario); !expected) return expected.error();
   const auto named = text_field(value.get("run"), "target");
   const auto target = named ? simulated_target(named.value()) : named.error();

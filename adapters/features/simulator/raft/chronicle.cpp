@@ -2,18 +2,11 @@
 
 #include <fmt/format.h>
 
+#include "history/base/phrases.hpp"
 #include "invariants/words.hpp"
 
 namespace faultline::raft::sim {
 namespace {
-
-// "n1", "n1 and n2", "n1, n2 and n3".
-std::string listed(const std::vector<std::string>& words) {
-  std::string text;
-  for (std::size_t i = 0; i < words.size(); ++i)
-    text += (i == 0 ? "" : i + 1 == words.size() ? " and " : ", ") + words[i];
-  return text;
-}
 
 // "17/3", or "17/3 to 19/4".
 template <class Map>
@@ -54,7 +47,7 @@ std::string Chronicle::elected(NodeId id, const Node& node, const Raft& raft) {
     for (const NodeId voter : votes->second) voters.push_back(name(voter));
   }
   std::string text = fmt::format("elected: {} is leader in term {}", name(id), raft.term().value);
-  if (!voters.empty()) text += fmt::format("; {} voted for it", listed(voters));
+  if (!voters.empty()) text += fmt::format("; {} voted for it", join_as_prose(voters));
   if (node.log.empty()) return text;
   return text + fmt::format("; its log ends at {}{}", at(node.log.rbegin()->first, node.log.rbegin()->second),
                             std::exchange(told_notation_, true) ? "" : " (index/term)");
@@ -93,7 +86,8 @@ void Chronicle::note_commit(NodeId id, Node& node, const Raft& raft, std::vector
   notes.push_back(fmt::format(
       "commit: {}, leader of term {}, commits {}{}{}", name(id), node.led.value, what,
       is_older ? ", an entry of an earlier term" : "",
-      others.empty() ? "" : fmt::format("; {} {} it, too", listed(others), others.size() == 1 ? "has" : "have")));
+      others.empty() ? ""
+                     : fmt::format("; {} {} it, too", join_as_prose(others), others.size() == 1 ? "has" : "have")));
 }
 
 std::vector<std::string> Chronicle::stepped(NodeId id, const Raft& raft, const Output& output) {

@@ -7,6 +7,8 @@
 
 #include <faultline/raft/quorum.hpp>
 
+#include "history/base/phrases.hpp"
+
 namespace faultline::raft::sim {
 
 using faultline::sim::NodeIndex;
@@ -79,8 +81,8 @@ class LivenessPhase {
     liveness.took = world_.now() - begun;
     if (const std::string why = outside_excuse(); !why.empty()) return excused(liveness, why);
     liveness.kind = Liveness::Kind::failed;
-    liveness.text =
-        fmt::format("{} did not converge within {}: {}", joined(), faultline::to_text(liveness_bound(run_)), state());
+    liveness.text = fmt::format("{} did not converge within {}: {}", join(liveness.core, ", "),
+                                faultline::to_text(liveness_bound(run_)), state());
     return liveness;
   }
 
@@ -289,12 +291,6 @@ class LivenessPhase {
     if (now < ask_again_) return;
     ask_again_ = now + 2 * run_.own.at("election_timeout").duration();
     for (const NodeIndex node : core_) cluster_.ask_write(node);
-  }
-
-  [[nodiscard]] std::string joined() const {
-    std::string text;
-    for (const NodeIndex node : core_) text += (text.empty() ? "" : ", ") + world_.name(node);
-    return text;
   }
 
   [[nodiscard]] std::string state() const {
