@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "history/base/parse_number.hpp"
 #include "strict.hpp"
 
 namespace faultline {
@@ -101,9 +102,7 @@ Result<std::vector<std::pair<NodeName, std::size_t>>> clients_in(const Value& va
 
 std::optional<std::size_t> action::worker_of(std::string_view client) {
   if (!client.starts_with('c')) return std::nullopt;
-  std::size_t worker = 0;
-  const auto [end, error] = std::from_chars(client.data() + 1, client.data() + client.size(), worker);
-  return error == std::errc{} && end == client.data() + client.size() ? std::optional(worker) : std::nullopt;
+  return parse_number<std::size_t>(client.substr(1));
 }
 
 const Value& Parameters::ask(std::string_view name) {

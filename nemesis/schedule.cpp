@@ -4,11 +4,11 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <limits>
 #include <set>
 
 #include "drawing/draw.hpp"
+#include "history/base/parse_number.hpp"
 #include "strict.hpp"
 #include "victims.hpp"
 
@@ -61,16 +61,10 @@ Value to_value(const Decision& decision) {
 // --- reading ---------------------------------------------------------------------------------------------------------
 
 Result<std::uint64_t> read_number(const Value& value, std::string_view what, std::uint64_t smallest) {
-  std::uint64_t n = 0;
-  bool fine = value.is_integer() && value.as_integer() >= 0;
-  if (fine) {
-    n = static_cast<std::uint64_t>(value.as_integer());
-  } else if (value.is_string()) {
-    const std::string_view text = value.as_text();
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
-    fine = error == std::errc{} && end == text.data() + text.size();
-  }
-  if (fine && n >= smallest) return n;
+  std::optional<std::uint64_t> n;
+  if (value.is_integer() && value.as_integer() >= 0) n = static_cast<std::uint64_t>(value.as_integer());
+  if (value.is_string()) n = parse_number<std::uint64_t>(value.as_text());
+  if (n && *n >= smallest) return *n;
   return Error::bad_input(fmt::format("{} is not a whole number of at least {}: {}", what, smallest, found(value)));
 }
 

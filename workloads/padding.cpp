@@ -5,6 +5,7 @@
 #include <charconv>
 #include <faultline/text.hpp>
 
+#include "history/base/parse_number.hpp"
 #include "workloads/proposed.hpp"
 
 namespace faultline {
@@ -78,9 +79,8 @@ Value unpadded(const Value& result) {
   if (result.is_list()) return with_each_item(result, unpadded);
   if (!result.is_string() || result.as_text().find('_') == std::string_view::npos) return result;
   std::string text = with_each_token(result.as_text(), unpadded_token);
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size() ? Value(number) : Value(std::move(text));
+  const auto number = parse_number<std::int64_t>(text);
+  return number ? Value(*number) : Value(std::move(text));
 }
 
 }  // namespace faultline

@@ -1,11 +1,12 @@
 #include "alike.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <vector>
 
 #include <faultline/text.hpp>
+
+#include "history/base/parse_number.hpp"
 
 namespace faultline {
 
@@ -28,13 +29,8 @@ Value word(std::string_view text) {
   if (text.starts_with(':')) text.remove_prefix(1);  // a keyword that went through JSON
   if (text == "true" || text == "false") return text == "true";
   if (!may_be_number(text)) return Value::string(text);
-  const char* const end = text.data() + text.size();
-  std::int64_t integer = 0;
-  if (const auto read = std::from_chars(text.data(), end, integer); read.ec == std::errc() && read.ptr == end)
-    return integer;
-  double real = 0;
-  if (const auto read = std::from_chars(text.data(), end, real); read.ec == std::errc() && read.ptr == end)
-    return number(real);
+  if (const auto integer = parse_number<std::int64_t>(text)) return *integer;
+  if (const auto real = parse_number<double>(text)) return number(*real);
   return Value::string(text);
 }
 

@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <faultline/nemesis.hpp>
 #include <set>
 
+#include "history/base/parse_number.hpp"
 #include "history/base/phrases.hpp"
 #include "nemesis/suite/walks/walk.hpp"
 #include "strict.hpp"
@@ -90,9 +90,7 @@ Result<Field> field_of(std::string_view part, const std::string& word, Words wor
     return static_cast<Field>(known - words.begin());
   } else if constexpr (std::is_integral_v<Field>) {
     const Field most = part == "seed" ? UINT64_MAX : most_writes_for_a_snapshot;
-    Field number = 0;
-    const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), number);
-    if (error == std::errc() && end == word.data() + word.size() && number <= most) return number;
+    if (const auto number = parse_number<Field>(word); number && *number <= most) return *number;
     return Error::bad_input(fmt::format("{} is not a whole number up to {}: {}", part, most, in_quotes(word)));
   } else if constexpr (!std::is_same_v<Field, std::string>) {
     if (word.empty()) return Error::bad_input("the walk has no steps", "`faultline reference walks` lists them");

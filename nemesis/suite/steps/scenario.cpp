@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
+#include "history/base/parse_number.hpp"
 #include "history/base/phrases.hpp"
 #include "nemesis/suite/stage/stage.hpp"
 
@@ -36,10 +36,8 @@ int Scenario::number(std::string_view word, int otherwise) {
   constexpr int largest = 150;
   for (const std::string& given : words_) {
     if (!given.starts_with(std::string(word) + "-")) continue;
-    int value = 0;
-    const char* const end = given.data() + given.size();
-    if (std::from_chars(given.data() + word.size() + 1, end, value).ptr != end || value < 1 || value > largest)
-      continue;
+    const int value = parse_number<int>(given.substr(word.size() + 1)).value_or(0);
+    if (value < 1 || value > largest) continue;
     unused_.erase(given);
     return value;
   }
