@@ -24,8 +24,7 @@ constexpr Duration unreachable_rest = std::chrono::milliseconds(100);
 
 std::optional<ServerError> server_error_in(const Exchange& exchange) {
   if (exchange.end != Exchange::End::replied || exchange.reply.status == 200) return std::nullopt;
-  const auto object = parse_object(exchange.reply.body);
-  return object ? parse_error(object->root()) : std::nullopt;
+  return error_in(exchange.reply);
 }
 
 // A range that wants a stream falls back to Range where RangeStream is not served. Each request finds that out anew,
@@ -55,15 +54,18 @@ awaitable<Exchange> ask_through_gate(std::shared_ptr<Connection> connection,
   co_return exchange;
 }
 
+// The completion of an invocation that no request can express, which is a mistake of the harness.
+Event unstarted_event(const Event& invocation, const ClientOptions& options, const Error& error) {
+  Completion refused{.type = EventType::fail, .value = invocation.value, .error = error.message};
+  refused.harness_error = error.to_string();
+  return to_event(invocation, options.node, refused);
+}
+
 // Takes shares of everything it uses: the client may be gone before it ends.
 awaitable<Event> perform_one(std::shared_ptr<Connection> connection, std::shared_ptr<const ClientOptions> options,
                              Event invocation) {
   Result<Conversation> started = Conversation::start(invocation, options->codec);
-  if (!started) {
-    Completion refused{.type = EventType::fail, .value = invocation.value, .error = started.error().message};
-    refused.harness_error = started.error().to_string();
-    co_return to_event(invocation, options->node, refused);
-  }
+  if (!started) co_return unstarted_event(invocation, *options, started.error());
   Conversation talk = std::move(started).value();
   const auto deadline = std::chrono::steady_clock::now() + options->operation_timeout;
   const bool wants_stream = invocation.f == "range" && invocation.value.get("stream") == Value(true);
@@ -104,11 +106,7 @@ awaitable<Event> hold_one(std::shared_ptr<Connection> connection, std::shared_pt
     options->outside->diligence.released(invocation.key, held->second.token);
   Result<HoldingTalk> started =
       HoldingTalk::start(invocation, options->codec, holdings, options->outside->fence, now());
-  if (!started) {
-    Completion refused{.type = EventType::fail, .value = invocation.value, .error = started.error().message};
-    refused.harness_error = started.error().to_string();
-    co_return to_event(invocation, options->node, refused);
-  }
+  if (!started) co_return unstarted_event(invocation, *options, started.error());
   HoldingTalk talk = std::move(started).value();
   std::optional<Completion> completion = talk.done();
   const auto deadline = std::chrono::steady_clock::now() + options->operation_timeout;

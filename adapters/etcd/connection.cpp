@@ -34,8 +34,7 @@ Exchange ask_once(const Gateway& gateway, const Request& request, Connection::De
 
 bool is_relay_error(const Exchange& exchange) {
   constexpr std::int64_t unavailable = 14;
-  const auto object = exchange.end == Exchange::End::replied ? parse_object(exchange.reply.body) : std::nullopt;
-  const auto error = object ? parse_error(object->root()) : std::nullopt;
+  const auto error = exchange.end == Exchange::End::replied ? error_in(exchange.reply) : std::nullopt;
   return error && error->code == unavailable && !error->message.starts_with("etcdserver: ");
 }
 

@@ -63,8 +63,7 @@ Request Login::request() const {
 
 bool wants_token(const Reply& reply) {
   if (reply.status == 200) return false;
-  const auto object = parse_object(reply.body);
-  const auto error = object ? parse_error(object->root()) : std::nullopt;
+  const auto error = error_in(reply);
   return error &&
          (error->message == "etcdserver: invalid auth token" || error->message == "etcdserver: user name is empty" ||
           error->message == "etcdserver: revision of auth store is old");
@@ -89,14 +88,12 @@ std::optional<Error> refusal(const Reply& reply) {
 }
 
 bool rejects_password(const Reply& reply) {
-  const auto object = parse_object(reply.body);
-  const auto error = object ? parse_error(object->root()) : std::nullopt;
+  const auto error = error_in(reply);
   return error && error->message.starts_with("etcdserver: authentication failed");
 }
 
 bool denies_permission(const Reply& reply) {
-  const auto object = parse_object(reply.body);
-  const auto error = object ? parse_error(object->root()) : std::nullopt;
+  const auto error = error_in(reply);
   return error && error->message == "etcdserver: permission denied";
 }
 

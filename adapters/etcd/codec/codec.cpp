@@ -232,8 +232,7 @@ Completion Conversation::refused(const Reply& reply) const {
                                            request_.path, describe(reply));
     return completion;
   };
-  const auto object = parse_object(reply.body);
-  const auto error = object ? parse_error(object->root()) : std::nullopt;
+  const auto error = error_in(reply);
   if (!error) {
     return is_foreign(reply) ? not_this_api(describe(reply)) : indefinite("unparsable reply: " + describe(reply));
   }

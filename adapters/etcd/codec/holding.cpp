@@ -107,24 +107,18 @@ Result<HoldingTalk> HoldingTalk::start(const Event& invocation, const CodecOptio
   HoldingTalk talk(invocation, options, holdings, fence, now);
   talk.key_ = to_base64(options.key_prefix + key.value());
   const std::string& f = invocation.f;
-  using Begin = Result<void> (HoldingTalk::*)();
-  Begin begin = nullptr;
-  if (options.objects == Objects::locks) {
-    begin = f == "acquire"   ? &HoldingTalk::begin_acquire
-            : f == "release" ? &HoldingTalk::begin_release
-            : f == "write"   ? &HoldingTalk::begin_write
-                             : nullptr;
-  } else if (options.objects == Objects::leases) {
-    begin = f == "grant"  ? &HoldingTalk::begin_grant
-            : f == "keep" ? &HoldingTalk::begin_keep
-            : f == "read" ? &HoldingTalk::begin_read
-                          : nullptr;
-  }
-  if (begin == nullptr) {
+  const bool is_lock = options.objects == Objects::locks, is_lease = options.objects == Objects::leases;
+  const auto begin = [&]() -> Result<void> {
+    if (is_lock && f == "acquire") return talk.begin_acquire();
+    if (is_lock && f == "release") return talk.begin_release();
+    if (is_lock && f == "write") return talk.begin_write();
+    if (is_lease && f == "grant") return talk.begin_grant();
+    if (is_lease && f == "keep") return talk.begin_keep();
+    if (is_lease && f == "read") return talk.begin_read();
     return Error::bad_input(fmt::format("the etcd client does not support the operation '{}' of locks or leases", f),
                             "it supports acquire, release and write of locks; grant, keep and read of leases");
-  }
-  if (auto begun = (talk.*begin)(); !begun) return begun.error();
+  };
+  if (auto begun = begin(); !begun) return begun.error();
   return talk;
 }
 
@@ -237,8 +231,7 @@ Completion HoldingTalk::ended(bool definite, std::string error) {
 Completion HoldingTalk::broken(bool sent, std::string why) { return ended(!sent, std::move(why)); }
 
 Completion HoldingTalk::refused(const Reply& reply) {
-  const auto object = parse_object(reply.body);
-  const auto error = object ? parse_error(object->root()) : std::nullopt;
+  const auto error = error_in(reply);
   const Fate fate = error ? fate_of(*error) : is_foreign(reply) ? Fate::not_this_api : Fate::unknown;
   Completion completion = ended(fate != Fate::unknown, error ? error->to_string() : describe(reply));
   if (fate == Fate::not_this_api) {

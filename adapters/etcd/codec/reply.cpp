@@ -184,6 +184,11 @@ std::optional<ServerError> parse_error(Json object) {
   return ServerError{*code, std::string(*text)};
 }
 
+std::optional<ServerError> error_in(const Reply& reply) {
+  const auto object = parse_object(reply.body);
+  return object ? parse_error(object->root()) : std::nullopt;
+}
+
 Fate fate_of(const ServerError& error) {
   if (error.code == unimplemented) return Fate::not_this_api;
   for (const DefiniteError& row : definite_errors) {

@@ -71,6 +71,8 @@ struct ServerError {
   [[nodiscard]] std::string to_string() const;  // "<code> <message>"
 };
 std::optional<ServerError> parse_error(Json object);
+// The same in the body of a reply, whatever its status.
+std::optional<ServerError> error_in(const Reply& reply);
 
 // What an error proves about the request that it answers.
 enum class Fate : std::uint8_t {
