@@ -97,12 +97,6 @@ class Shrinker {
     return fails;
   }
 
-  bool take(Scenario candidate) {
-    std::vector<Scenario> one;
-    one.push_back(std::move(candidate));
-    return take_first(std::move(one));
-  }
-
   [[nodiscard]] Scenario with_decisions(Decisions decisions) const {
     Scenario candidate = best_;
     candidate.schedule.decisions = closed(std::move(decisions));
@@ -172,7 +166,7 @@ class Shrinker {
         if (auto without = without_node(decision, gone)) left.push_back(std::move(*without));
       }
       candidate.schedule.decisions = closed(std::move(left));
-      if (!take(std::move(candidate))) return any;
+      if (!take_first({candidate})) return any;
       any = true;
     }
     return any;

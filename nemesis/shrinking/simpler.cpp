@@ -64,98 +64,67 @@ bool may_go(const Fault& fault, std::string_view name) {
   return !effect || effects > 1;
 }
 
-class Variants {
- public:
-  explicit Variants(const Decision& decision) : decision_(decision) {}
-  void add(Fault fault) {
-    Decision changed = decision_;
-    changed.fault = std::move(fault);
-    list_.push_back(std::move(changed));
-  }
-  void add(EventTrigger trigger) {
-    Decision changed = decision_;
-    changed.when = std::move(trigger);
-    list_.push_back(std::move(changed));
-  }
-  std::vector<Decision> take() && { return std::move(list_); }
+// The parameters without the clients that are cut off from the node.
+Value without_clients_of(const Value& parameters, std::string_view node) {
+  const Value fewer = map_without(parameters.get("clients"), node);
+  return fewer.is_null() ? map_without(parameters, "clients") : with_entry(parameters, "clients", fewer);
+}
 
- private:
-  const Decision& decision_;
-  std::vector<Decision> list_;
-};
-
-void fewer_parameters(const Fault& fault, Variants& variants) {
+std::vector<Fault> with_fewer_parameters(const Fault& fault) {
+  std::vector<Fault> all;
   for (const std::string_view name : optional_parameters) {
-    if (!may_go(fault, name)) continue;
-    Fault changed = fault;
-    changed.parameters = map_without(fault.parameters, name);
-    variants.add(std::move(changed));
+    if (may_go(fault, name)) all.emplace_back(fault).parameters = map_without(fault.parameters, name);
   }
   for (const std::string_view name : {"links", "clogs"}) {
     const Value& list = fault.parameters.get(name);
-    for (std::size_t i = 0; list.is_list() && list.as_list().size() > 1 && i < list.as_list().size(); ++i) {
-      Fault changed = fault;
-      changed.parameters = with_entry(fault.parameters, name, list_without(list, i));
-      variants.add(std::move(changed));
-    }
+    for (std::size_t i = 0; list.is_list() && list.as_list().size() > 1 && i < list.as_list().size(); ++i)
+      all.emplace_back(fault).parameters = with_entry(fault.parameters, name, list_without(list, i));
   }
-  const Value& clients = fault.parameters.get("clients");
-  if (!clients.is_map()) return;
-  for (const auto& [node, names] : clients.as_map()) {
-    Fault changed = fault;
-    const Value fewer = map_without(clients, node.as_text());
-    changed.parameters =
-        fewer.is_null() ? map_without(fault.parameters, "clients") : with_entry(fault.parameters, "clients", fewer);
-    if (!changed.parameters.is_null() || !changed.grudge.empty()) variants.add(std::move(changed));
+  for (const auto& [node, names] : entries_in(fault.parameters.get("clients"))) {
+    const Value fewer = without_clients_of(fault.parameters, node.as_text());
+    if (!fewer.is_null() || !fault.grudge.empty()) all.emplace_back(fault).parameters = fewer;
   }
+  return all;
 }
 
-void fewer_nodes(const Fault& fault, Variants& variants) {
+std::vector<Fault> with_fewer_nodes(const Fault& fault) {
+  std::vector<Fault> all;
   for (std::size_t i = 0; fault.nodes.size() > 1 && i < fault.nodes.size(); ++i) {
-    Fault changed = fault;
-    changed.nodes.erase(changed.nodes.begin() + static_cast<std::ptrdiff_t>(i));
-    variants.add(std::move(changed));
+    Nodes& nodes = all.emplace_back(fault).nodes;
+    nodes.erase(nodes.begin() + static_cast<std::ptrdiff_t>(i));
   }
   std::size_t cuts = 0;
   for (const auto& [node, dropped] : fault.grudge) cuts += dropped.size();
+  if (cuts < 2) return all;
   for (const auto& [node, dropped] : fault.grudge) {
     for (const NodeName& from : dropped) {
-      if (cuts < 2) continue;
-      Fault changed = fault;
-      changed.grudge[node].erase(from);
-      if (changed.grudge[node].empty()) changed.grudge.erase(node);
-      variants.add(std::move(changed));
+      Grudge& grudge = all.emplace_back(fault).grudge;
+      grudge[node].erase(from);
+      if (grudge[node].empty()) grudge.erase(node);
     }
   }
+  return all;
+}
+
+// Null for a trigger that counts nothing.
+std::uint64_t* nth_of(EventTrigger& trigger) {
+  const auto nth = [](auto& what) -> std::uint64_t* {
+    if constexpr (requires { what.nth; }) return &what.nth;
+    return nullptr;
+  };
+  return std::visit(nth, trigger.what);
 }
 
 // An earlier n-th: the first, then half of it, then one less.
-void earlier_trigger(const Decision& decision, Variants& variants) {
-  const auto* trigger = std::get_if<EventTrigger>(&decision.when);
-  if (trigger == nullptr) return;
-  if (trigger->after > Duration::zero()) {
-    EventTrigger changed = *trigger;
-    changed.after = {};
-    variants.add(changed);
-  }
-  const auto with = [&](std::uint64_t nth) {
-    EventTrigger changed = *trigger;
-    std::visit(
-        [&](auto& what) {
-          if constexpr (requires { what.nth; }) what.nth = nth;
-        },
-        changed.what);
-    variants.add(changed);
-  };
-  std::uint64_t nth = 1;
-  std::visit(
-      [&](const auto& what) {
-        if constexpr (requires { what.nth; }) nth = what.nth;
-      },
-      trigger->what);
-  if (nth > 1) with(1);
-  if (nth > 3) with(nth / 2);
-  if (nth > 2) with(nth - 1);
+std::vector<EventTrigger> earlier_triggers(EventTrigger trigger) {
+  std::vector<EventTrigger> all;
+  if (trigger.after > Duration::zero()) all.emplace_back(trigger).after = {};
+  const std::uint64_t* nth = nth_of(trigger);
+  if (nth == nullptr) return all;
+  if (*nth > 1) *nth_of(all.emplace_back(trigger)) = 1;
+  if (*nth > 3) *nth_of(all.emplace_back(trigger)) = *nth / 2;
+  if (*nth > 2) *nth_of(all.emplace_back(trigger)) = *nth - 1;
+  return all;
 }
 
 // Rounder numbers below or near it, the roundest first; never above it twice.
@@ -191,48 +160,40 @@ std::optional<Decision> without_node(const Decision& decision, const NodeName& n
     emptied = emptied || fewer.as_list().empty();
     fault.parameters = with_entry(fault.parameters, name, fewer);
   }
-  if (const Value& clients = decision.fault.parameters.get("clients"); clients.is_map()) {
-    const Value fewer = map_without(clients, node);
-    fault.parameters =
-        fewer.is_null() ? map_without(fault.parameters, "clients") : with_entry(fault.parameters, "clients", fewer);
-    emptied = emptied || (fewer.is_null() && fault.grudge.empty() && fault.parameters.get("shape").is_null());
+  if (fault.parameters.get("clients").is_map()) {
+    fault.parameters = without_clients_of(fault.parameters, node);
+    const bool has_clients = !fault.parameters.get("clients").is_null();
+    emptied = emptied || (!has_clients && fault.grudge.empty() && fault.parameters.get("shape").is_null());
   }
   if (emptied) return std::nullopt;
   return changed;
 }
 
 std::vector<Decision> simpler_faults(const Decision& decision) {
-  Variants variants(decision);
-  earlier_trigger(decision, variants);
-  fewer_nodes(decision.fault, variants);
-  fewer_parameters(decision.fault, variants);
-  if (decision.fault.kind == "kill" && !decision.fault.parameters.get("disk").is_null()) {
-    Fault plain = decision.fault;
-    plain.parameters = map_without(plain.parameters, "disk");
-    variants.add(std::move(plain));
+  std::vector<Decision> all;
+  if (const auto* trigger = std::get_if<EventTrigger>(&decision.when)) {
+    for (const EventTrigger& earlier : earlier_triggers(*trigger)) all.emplace_back(decision).when = earlier;
   }
-  return std::move(variants).take();
+  const Fault& fault = decision.fault;
+  for (const Fault& simpler : with_fewer_nodes(fault)) all.emplace_back(decision).fault = simpler;
+  for (const Fault& simpler : with_fewer_parameters(fault)) all.emplace_back(decision).fault = simpler;
+  if (fault.kind == "kill" && !fault.parameters.get("disk").is_null())
+    all.emplace_back(decision).fault.parameters = map_without(fault.parameters, "disk");
+  return all;
 }
 
 std::vector<Decision> simpler_times(const Decision& decision) {
   std::vector<Decision> all;
-  const auto lasting = [&](Duration lasts) {
-    all.push_back(decision);
-    all.back().lasts = lasts;
-  };
   if (decision.lasts) {
     const Duration lasts = *decision.lasts;
     constexpr Duration shortest = std::chrono::milliseconds(1);
     for (const int part : {10, 4, 2}) {
-      if (lasts / part >= shortest) lasting(rounded(lasts / part));
+      if (lasts / part >= shortest) all.emplace_back(decision).lasts = rounded(lasts / part);
     }
-    for (const Duration round : rounder(lasts)) lasting(round);
+    for (const Duration round : rounder(lasts)) all.emplace_back(decision).lasts = round;
   }
   if (const auto* at = std::get_if<Duration>(&decision.when)) {
-    for (const Duration round : rounder(*at)) {
-      all.push_back(decision);
-      all.back().when = round;
-    }
+    for (const Duration round : rounder(*at)) all.emplace_back(decision).when = round;
   }
   return all;
 }
