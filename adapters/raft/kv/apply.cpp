@@ -196,6 +196,7 @@ bool Store::State::holds(const Compare& compare) const {
     }
     return false;
   };
+  // An absent key, or an empty range, counts as one key of zeros whose value equals nothing.
   if (records.empty()) return holds_for(Record{});
   return std::all_of(records.begin(), records.end(), [&](const Record* record) { return holds_for(*record); });
 }

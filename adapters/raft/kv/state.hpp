@@ -85,6 +85,7 @@ struct Store::State {
   // -- The entry being applied (apply.cpp) --
   Reply answer(const Command& command);
   Reply perform(const Command& command);
+  [[nodiscard]] bool holds(const Compare& compare) const;
 
   // -- Keys (keys.cpp). While an entry is applied, `now()` sees its own changes. --
   [[nodiscard]] Revision now() const { return revision + (sub > 0 ? 1 : 0); }
@@ -123,7 +124,6 @@ struct Store::State {
 
   // The branch each transaction takes, outermost first, in the order they stand; decided before anything is written.
   struct Path;
-  bool holds(const Compare& compare) const;
   void decide(const Txn& txn, Path& path) const;
   std::optional<Failure> check_path(const Txn& txn, Path& path) const;
   TxnReply run(const Txn& txn, Path& path);

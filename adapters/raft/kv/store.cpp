@@ -57,6 +57,8 @@ std::variant<Failure, RangeReply> Store::range(const Range& range) const {
   return state_->read(range, range.revision > 0 ? range.revision : state_->revision);
 }
 
+bool Store::holds(const Compare& compare) const { return state_->holds(compare); }
+
 std::optional<Lease> Store::lease(LeaseId id) const {
   const auto found = state_->leases.find(id);
   if (found == state_->leases.end()) return {};

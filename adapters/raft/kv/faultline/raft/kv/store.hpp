@@ -140,6 +140,7 @@ class Store {
   [[nodiscard]] std::uint64_t record_bytes() const;  // what the records take in a snapshot
 
   [[nodiscard]] std::variant<Failure, RangeReply> range(const Range& range) const;
+  [[nodiscard]] bool holds(const Compare& compare) const;
   [[nodiscard]] WatchPage watch(const Watch& watch) const;
 
   [[nodiscard]] std::optional<Lease> lease(LeaseId id) const;
