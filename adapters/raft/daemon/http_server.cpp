@@ -6,6 +6,7 @@
 #include <boost/asio/write.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/status.hpp>
 #include <boost/beast/http/string_body.hpp>
 
 #include <algorithm>
@@ -31,26 +32,8 @@ constexpr std::size_t backlog_small = std::size_t{1}
 constexpr auto sweep_interval = std::chrono::seconds(1);       // how exactly transfer_timeout is kept
 constexpr auto accept_pause = std::chrono::milliseconds(100);  // after an accept failed, for want of descriptors say
 
-std::string_view reason(int status) {
-  switch (status) {
-    case 200: return "OK";
-    case 400: return "Bad Request";
-    case 404: return "Not Found";
-    case 405: return "Method Not Allowed";
-    case 408: return "Request Timeout";
-    case 412: return "Precondition Failed";
-    case 413: return "Payload Too Large";
-    case 429: return "Too Many Requests";
-    case 431: return "Request Header Fields Too Large";
-    case 500: return "Internal Server Error";
-    case 501: return "Not Implemented";
-    case 503: return "Service Unavailable";
-    case 504: return "Gateway Timeout";
-    default: return "Unknown";
-  }
-}
-
 std::string_view text_of(boost::string_view view) { return {view.data(), view.size()}; }
+std::string_view reason(int status) { return text_of(http::obsolete_reason(static_cast<http::status>(status))); }
 
 template <class Number>
 void append_number(std::string& out, Number number, int base = 10) {
