@@ -150,53 +150,35 @@ void Service::ask(Host& host, Instant now, ExchangePtr exchange, gateway::Reques
   const auto refuse = [&](const kv::Failure& failure) {
     reply(exchange, gateway::error_reply(request.call, failure), host);
   };
-  Waiting waiting{.exchange = exchange};
-  if (auto* write = std::get_if<gateway::Write>(&request.content)) {
-    kv::Command command = std::move(write->command);
-    waiting.request.call = request.call;
-    return wait(host, now, raft::Write{std::move(command)}, std::move(waiting));
-  }
+  const auto submit = [&](raft::Request asked) {
+    wait(host, now, std::move(asked), {.exchange = exchange, .request = std::move(request)});
+  };
+  if (auto* write = std::get_if<gateway::Write>(&request.content))
+    return submit(raft::Write{std::move(write->command)});
   if (const auto* read = std::get_if<gateway::Read>(&request.content)) {
     if (const auto refused = kv::check(read->range)) return refuse(*refused);
     if (read->serializable) return answer_now(host, exchange, request);
-    waiting.request = std::move(request);
-    return wait(host, now, raft::Read{}, std::move(waiting));
+    return submit(raft::Read{});
   }
   if (const auto* txn = std::get_if<gateway::ReadTxn>(&request.content)) {
     if (const auto refused = kv::check(kv::Command{.client = {}, .request = txn->txn})) return refuse(*refused);
     if (txn->serializable) return answer_now(host, exchange, request);
-    waiting.request = std::move(request);
-    return wait(host, now, raft::Read{}, std::move(waiting));
+    return submit(raft::Read{});
   }
-  if (const auto* lease = std::get_if<gateway::TimeToLive>(&request.content)) {
-    const LeaseTimeToLive asked{lease->id, lease->keys};
-    waiting.request = std::move(request);
-    return wait(host, now, asked, std::move(waiting));
-  }
-  if (const auto* lock = std::get_if<gateway::Lock>(&request.content)) {
-    Lock asked{lock->name, lock->lease};
-    waiting.request = std::move(request);
-    return wait(host, now, std::move(asked), std::move(waiting));
-  }
-  if (const auto* transfer = std::get_if<gateway::Transfer>(&request.content)) {
-    const Transfer asked{{transfer->target}};
-    waiting.request = std::move(request);
-    return wait(host, now, asked, std::move(waiting));
-  }
+  if (const auto* lease = std::get_if<gateway::TimeToLive>(&request.content))
+    return submit(LeaseTimeToLive{lease->id, lease->keys});
+  if (const auto* lock = std::get_if<gateway::Lock>(&request.content)) return submit(Lock{lock->name, lock->lease});
+  if (const auto* transfer = std::get_if<gateway::Transfer>(&request.content))
+    return submit(Transfer{{transfer->target}});
   if (const auto* watches = std::get_if<gateway::Watches>(&request.content)) {
     return open_watch(host, std::move(exchange), watches->requests);
   }
   if (const auto* keepalives = std::get_if<gateway::Keepalives>(&request.content)) {
     if (keepalives->leases.empty()) return reply(exchange, {.status = 200, .body = {}}, host);
-    const kv::LeaseId first = keepalives->leases.front();
-    waiting.request = std::move(request);
-    return wait(host, now, raft::Write{{.client = {}, .request = kv::LeaseKeepalive{first}}}, std::move(waiting));
+    return submit(raft::Write{{.client = {}, .request = kv::LeaseKeepalive{keepalives->leases.front()}}});
   }
   // As in etcd, a node is healthy if it can serve a linearizable read.
-  if (request.call == Call::health && host.raft().leader()) {
-    waiting.request = std::move(request);
-    return wait(host, now, raft::Read{.timeout = health_timeout}, std::move(waiting));
-  }
+  if (request.call == Call::health && host.raft().leader()) return submit(raft::Read{.timeout = health_timeout});
   answer_now(host, exchange, request);
 }
 
@@ -205,7 +187,7 @@ void Service::answer_now(Host& host, const ExchangePtr& exchange, const gateway:
   const kv::Store& store = host.store();
   switch (request.call) {
     case Call::range:
-    case Call::txn: return complete_read(host, {.exchange = exchange, .request = request}, {.result = Done{}});
+    case Call::txn: return complete_read(host, {.exchange = exchange, .request = request});
     case Call::lease_leases: {
       std::vector<kv::LeaseId> ids;
       for (const kv::Lease& lease : store.leases()) ids.push_back(lease.id);
@@ -302,10 +284,10 @@ void Service::complete(Host& host, Waiting waiting, Answer answer) {
                  host);
   }
   if (call == Call::transfer_leadership) return reply(waiting.exchange, gateway::empty_reply(), host);
-  complete_read(host, waiting, answer);
+  complete_read(host, waiting);
 }
 
-void Service::complete_read(Host& host, const Waiting& waiting, const Answer&) {
+void Service::complete_read(Host& host, const Waiting& waiting) {
   const kv::Store& store = host.store();
   const Call call = waiting.request.call;
   const auto finish = [&](const auto& result, auto make) {

@@ -52,7 +52,7 @@ class Service {
   void wait(Host& host, Instant now, raft::Request asked, Waiting waiting);
   void answer_now(Host& host, const ExchangePtr& exchange, const gateway::Request& request);
   void complete(Host& host, Waiting waiting, Answer answer);
-  void complete_read(Host& host, const Waiting& waiting, const Answer& answer);
+  void complete_read(Host& host, const Waiting& waiting);
   void complete_keepalive(Host& host, Waiting waiting, const Answer& answer);
   void open_watch(Host& host, ExchangePtr exchange, const std::vector<gateway::WatchRequest>& requests);
   void poll_watches(Host& host);
