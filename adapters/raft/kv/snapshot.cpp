@@ -35,6 +35,11 @@ void put_head(std::string& out, const View::Frozen& frozen) {
   put_number(out, frozen.records);
 }
 
+void put_tail(std::string& out, const View::Frozen& frozen) {
+  put_number(out, frozen.hash.high);
+  put_number(out, frozen.hash.low);
+}
+
 void put_lease(std::string& out, const Lease& lease) {
   put_id(out, lease.id);
   put_number(out, lease.ttl);
@@ -84,39 +89,17 @@ Exporter::~Exporter() = default;
 void Exporter::fill(std::size_t bytes) {
   const View::Frozen& frozen = *view_.frozen_;
   while (pending_.size() < bytes && section_ < Section::done) {
-    const auto finished = [&] {
+    if (section_ == Section::leases && item_ < frozen.leases.size()) {
+      put_lease(pending_, frozen.leases[item_++]);
+    } else if (section_ == Section::sessions && item_ < frozen.sessions.size()) {
+      put_session(pending_, frozen.sessions[item_++]);
+    } else if (section_ == Section::records && item_ < frozen.history.chunks.size()) {
+      fill_from_chunk();
+    } else {
+      if (section_ == Section::head) put_head(pending_, frozen);
+      if (section_ == Section::tail) put_tail(pending_, frozen);
       section_ = static_cast<Section>(static_cast<int>(section_) + 1);
       item_ = 0;
-    };
-    switch (section_) {
-      case Section::head:
-        put_head(pending_, frozen);
-        finished();
-        break;
-      case Section::leases:
-        if (item_ == frozen.leases.size())
-          finished();
-        else
-          put_lease(pending_, frozen.leases[item_++]);
-        break;
-      case Section::sessions:
-        if (item_ == frozen.sessions.size())
-          finished();
-        else
-          put_session(pending_, frozen.sessions[item_++]);
-        break;
-      case Section::records:
-        if (item_ == frozen.history.chunks.size())
-          finished();
-        else
-          fill_from_chunk();
-        break;
-      case Section::tail:
-        put_number(pending_, frozen.hash.high);
-        put_number(pending_, frozen.hash.low);
-        finished();
-        break;
-      case Section::done: break;
     }
   }
 }
@@ -146,7 +129,7 @@ std::string Exporter::next(std::size_t bytes_max) {
 struct Importer::Progress {
   std::unique_ptr<Store::State> state = std::make_unique<Store::State>();
   std::string pending;
-  std::uint64_t offset = 0;  // of pending
+  std::uint64_t offset = 0;  // of the next item
   bool head_read = false;
   bool done = false;
   std::uint64_t leases = 0;  // still to come
@@ -277,16 +260,13 @@ Result<void> Importer::feed(std::string_view bytes) {
   std::size_t used = 0;
   for (;;) {
     Reader in(std::string_view(progress.pending).substr(used));
-    const std::uint64_t start = progress.offset;
-    progress.offset = start + used;
     const bool whole = progress.step(in);
-    progress.offset = start;
     if (progress.error) return *progress.error;
     if (!whole) break;
     used += in.at();
+    progress.offset += in.at();
   }
   progress.pending.erase(0, used);
-  progress.offset += used;
   return {};
 }
 
