@@ -38,26 +38,27 @@ std::int64_t number(Id id) {
   return static_cast<std::int64_t>(id);
 }
 
-void append_key_values(Object& object, std::string_view name, const std::vector<kv::KeyValue>& kvs, std::string& out) {
-  object.list(name, kvs, [&out](const kv::KeyValue& kv) { append_key_value(out, kv); });
-}
+void append_operation(std::string& out, const kv::OperationReply& reply);
 
-void append_put(Object& object, const kv::PutReply& reply) {
+void append_fields(Object& object, const kv::PutReply& reply) {
   if (reply.prev_kv) append_key_value(object.name("prev_kv"), *reply.prev_kv);
 }
 
-void append_range(Object& object, const kv::RangeReply& reply, std::string& out) {
-  append_key_values(object, "kvs", reply.kvs, out);
+void append_fields(Object& object, const kv::RangeReply& reply) {
+  object.list("kvs", reply.kvs, append_key_value);
   object.yes("more", reply.more);
   object.quoted("count", reply.count);
 }
 
-void append_delete(Object& object, const kv::DeleteReply& reply, std::string& out) {
+void append_fields(Object& object, const kv::DeleteReply& reply) {
   object.quoted("deleted", reply.deleted);
-  append_key_values(object, "prev_kvs", reply.prev_kvs, out);
+  object.list("prev_kvs", reply.prev_kvs, append_key_value);
 }
 
-void append_txn(Object& object, const kv::TxnReply& reply, std::string& out);
+void append_fields(Object& object, const kv::TxnReply& reply) {
+  object.yes("succeeded", reply.succeeded);
+  object.list("responses", reply.responses, append_operation);
+}
 
 std::string_view response_name(const kv::OperationReply& reply) {
   constexpr std::array<std::string_view, 4> names{"response_put", "response_range", "response_delete_range",
@@ -66,30 +67,14 @@ std::string_view response_name(const kv::OperationReply& reply) {
 }
 
 // Recursion is as deep as the request, which the decoder has bounded.
-void append_operation(const kv::OperationReply& reply, std::string& out) {
+void append_operation(std::string& out, const kv::OperationReply& reply) {
   Object operation(out);
   Object response(operation.name(response_name(reply)));
-  {
-    Object header(response.name("header"));
-    header.quoted("revision", reply.revision);
-  }
-  std::visit(
-      [&](const auto& r) {
-        using R = std::decay_t<decltype(r)>;
-        if constexpr (std::is_same_v<R, kv::PutReply>) append_put(response, r);
-        if constexpr (std::is_same_v<R, kv::RangeReply>) append_range(response, r, out);
-        if constexpr (std::is_same_v<R, kv::DeleteReply>) append_delete(response, r, out);
-        if constexpr (std::is_same_v<R, kv::TxnReply>) append_txn(response, r, out);
-      },
-      reply.response);
+  Object(response.name("header")).quoted("revision", reply.revision);
+  std::visit([&response](const auto& inner) { append_fields(response, inner); }, reply.response);
 }
 
-void append_txn(Object& object, const kv::TxnReply& reply, std::string& out) {
-  object.yes("succeeded", reply.succeeded);
-  object.list("responses", reply.responses, [&out](const kv::OperationReply& r) { append_operation(r, out); });
-}
-
-// An object that begins with the header and goes on as `write(object, out)` says.
+// An object that begins with the header and goes on as `write(object)` says.
 template <class Write>
 HttpReply with_header(const Header& header, kv::Revision revision, std::size_t bytes, Write write) {
   HttpReply reply;
@@ -97,12 +82,12 @@ HttpReply with_header(const Header& header, kv::Revision revision, std::size_t b
   {
     Object object(reply.body);
     append_header(object, header, revision);
-    write(object, reply.body);
+    write(object);
   }
   return reply;
 }
 HttpReply only_header(const Header& header, kv::Revision revision) {
-  return with_header(header, revision, 0, [](Object&, std::string&) {});
+  return with_header(header, revision, 0, [](Object&) {});
 }
 
 std::size_t bytes_of(const std::vector<kv::KeyValue>& kvs) {
@@ -114,7 +99,7 @@ std::size_t bytes_of(const std::vector<kv::KeyValue>& kvs) {
 HttpReply lease_reply(Call call, const Header& header, kv::Revision revision, const kv::LeaseReply& lease) {
   FL_ASSERT(call == Call::lease_grant || call == Call::lease_revoke);
   if (call == Call::lease_revoke) return only_header(header, revision);
-  return with_header(header, revision, 64, [&](Object& object, std::string&) {
+  return with_header(header, revision, 64, [&](Object& object) {
     object.quoted("ID", number(lease.id));
     object.quoted("TTL", lease.ttl);
   });
@@ -184,81 +169,73 @@ HttpReply to_reply(Call call, const Header& header, const kv::Reply& reply) {
         using R = std::decay_t<decltype(r)>;
         if constexpr (std::is_same_v<R, kv::Failure>) return error_reply(call, r);
         if constexpr (std::is_same_v<R, kv::PutReply>) {
-          return with_header(header, revision, 0, [&](Object& object, std::string&) { append_put(object, r); });
+          return with_header(header, revision, 0, [&](Object& object) { append_fields(object, r); });
         }
         if constexpr (std::is_same_v<R, kv::DeleteReply>) {
           if (call == Call::unlock) return only_header(header, revision);
-          return with_header(header, revision, bytes_of(r.prev_kvs),
-                             [&](Object& object, std::string& out) { append_delete(object, r, out); });
+          return with_header(header, revision, bytes_of(r.prev_kvs), [&](Object& object) { append_fields(object, r); });
         }
         if constexpr (std::is_same_v<R, kv::TxnReply>) return txn_reply(header, revision, r);
         if constexpr (std::is_same_v<R, kv::CompactionReply>) return only_header(header, revision);
         if constexpr (std::is_same_v<R, kv::LeaseReply>) return lease_reply(call, header, revision, r);
         if constexpr (std::is_same_v<R, kv::SessionReply>) {
-          return with_header(header, revision, 32, [&](Object& object, std::string&) {
-            object.quoted("ID", static_cast<std::uint64_t>(r.id));
-          });
+          return with_header(header, revision, 32,
+                             [&](Object& object) { object.quoted("ID", static_cast<std::uint64_t>(r.id)); });
         }
       },
       reply.response);
 }
 
 HttpReply range_reply(const Header& header, kv::Revision revision, const kv::RangeReply& reply) {
-  return with_header(header, revision, bytes_of(reply.kvs),
-                     [&](Object& object, std::string& out) { append_range(object, reply, out); });
+  return with_header(header, revision, bytes_of(reply.kvs), [&](Object& object) { append_fields(object, reply); });
 }
 
 HttpReply txn_reply(const Header& header, kv::Revision revision, const kv::TxnReply& reply) {
   return with_header(header, revision, 80 * reply.responses.size(),
-                     [&](Object& object, std::string& out) { append_txn(object, reply, out); });
+                     [&](Object& object) { append_fields(object, reply); });
 }
 
 HttpReply time_to_live_reply(const Header& header, const TimeToLiveReply& reply) {
-  return with_header(header, reply.revision, 64, [&](Object& object, std::string& out) {
+  return with_header(header, reply.revision, 64, [&](Object& object) {
     object.quoted("ID", number(reply.id));
     object.quoted("TTL", reply.ttl);
     object.quoted("grantedTTL", reply.granted_ttl);
-    object.list("keys", reply.keys, [&out](const std::string& key) {
-      out += '"';
-      append_base64(out, key);
-      out += '"';
-    });
+    object.list("keys", reply.keys, append_json_bytes);
   });
 }
 
 HttpReply leases_reply(const Header& header, kv::Revision revision, const std::vector<kv::LeaseId>& leases) {
-  return with_header(header, revision, 32 * leases.size(), [&](Object& object, std::string& out) {
-    object.list("leases", leases, [&out](kv::LeaseId id) { Object(out).quoted("ID", number(id)); });
+  return with_header(header, revision, 32 * leases.size(), [&](Object& object) {
+    object.list("leases", leases, [](std::string& out, kv::LeaseId id) { Object(out).quoted("ID", number(id)); });
   });
 }
 
 HttpReply lock_reply(const Header& header, kv::Revision revision, std::string_view key) {
-  return with_header(header, revision, 2 * key.size(), [&](Object& object, std::string&) { object.bytes("key", key); });
+  return with_header(header, revision, 2 * key.size(), [&](Object& object) { object.bytes("key", key); });
 }
 
 HttpReply status_reply(const Header& header, const StatusReply& reply) {
-  return with_header(header, reply.revision, 256, [&](Object& object, std::string& out) {
+  return with_header(header, reply.revision, 256, [&](Object& object) {
     object.text("version", reply.version);
     object.quoted("dbSize", reply.db_size);
     object.quoted("leader", reply.leader);
     object.quoted("raftIndex", reply.raft_index);
     object.quoted("raftTerm", header.raft_term);
     object.quoted("raftAppliedIndex", reply.raft_applied_index);
-    object.list("errors", reply.errors, [&out](const std::string& error) { append_json_string(out, error); });
+    object.list("errors", reply.errors, append_json_string);
     object.quoted("dbSizeInUse", reply.db_size_in_use);
     object.yes("isLearner", reply.is_learner);
   });
 }
 
 HttpReply member_list_reply(const Header& header, const std::vector<MemberReply>& members) {
-  return with_header(header, 0, 160 * members.size(), [&](Object& object, std::string& out) {
-    object.list("members", members, [&out](const MemberReply& member) {
+  return with_header(header, 0, 160 * members.size(), [&](Object& object) {
+    object.list("members", members, [](std::string& out, const MemberReply& member) {
       Object one(out);
-      const auto append_text = [&out](const std::string& text) { append_json_string(out, text); };
       one.quoted("ID", member.id);
       one.text("name", member.name);
-      one.list("peerURLs", member.peer_urls, append_text);
-      one.list("clientURLs", member.client_urls, append_text);
+      one.list("peerURLs", member.peer_urls, append_json_string);
+      one.list("clientURLs", member.client_urls, append_json_string);
       one.yes("isLearner", member.is_learner);
     });
   });

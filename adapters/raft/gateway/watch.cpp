@@ -41,7 +41,7 @@ using Events = std::vector<const kv::WatchEvent*>;
 void append_events(std::string& lines, const Header& header, kv::Revision revision, std::int64_t id,
                    const Events& events) {
   append_line(lines, header, revision, id, [&](Object& result) {
-    result.list("events", events, [&lines](const kv::WatchEvent* event) { append_event(lines, *event); });
+    result.list("events", events, [](std::string& out, const kv::WatchEvent* event) { append_event(out, *event); });
   });
 }
 

@@ -13,6 +13,12 @@ namespace faultline::raft::gateway {
 // A JSON string: quotes and control characters escaped, bytes that are no UTF-8 replaced.
 void append_json_string(std::string& out, std::string_view text);
 
+inline void append_json_bytes(std::string& out, std::string_view bytes) {
+  out += '"';
+  append_base64(out, bytes);
+  out += '"';
+}
+
 template <class Number>
 void append_number(std::string& out, Number number) {
   char digits[24];
@@ -49,14 +55,12 @@ class Object {
   }
   void bytes(std::string_view field, std::string_view value) {
     if (value.empty()) return;
-    name(field) += '"';
-    append_base64(out_, value);
-    out_ += '"';
+    append_json_bytes(name(field), value);
   }
   void text(std::string_view field, std::string_view value) {
     if (!value.empty()) append_json_string(name(field), value);
   }
-  // Calls `each(element)` to write every element.
+  // Calls `each(out, element)` to write every element.
   template <class List, class Each>
   void list(std::string_view field, const List& list, Each each) {
     if (list.empty()) return;
@@ -65,7 +69,7 @@ class Object {
     for (const auto& element : list) {
       if (!first) out_ += ',';
       first = false;
-      each(element);
+      each(out_, element);
     }
     out_ += ']';
   }
