@@ -6,6 +6,11 @@
 #include <faultline/live/traffic.hpp>
 #include <nlohmann/json.hpp>
 
+namespace faultline::live {
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(TrafficCounters, held, delayed, lost, duplicated, reordered, corrupted,
+                                                throttled, throttled_bytes, under_way)
+}  // namespace faultline::live
+
 namespace faultline::live::agent {
 
 inline nlohmann::json to_json(const LinkFaults& faults, Instant now) {
@@ -52,26 +57,8 @@ inline LinkFaults link_from_json(const nlohmann::json& json, Instant now) {
   return faults;
 }
 
-inline nlohmann::json to_json(const TrafficCounters& counters) {
-  return {{"held", counters.held},           {"delayed", counters.delayed},
-          {"lost", counters.lost},           {"duplicated", counters.duplicated},
-          {"reordered", counters.reordered}, {"corrupted", counters.corrupted},
-          {"throttled", counters.throttled}, {"throttled_bytes", counters.throttled_bytes},
-          {"under_way", counters.under_way}};
-}
-
-inline TrafficCounters traffic_from_json(const nlohmann::json& json) {
-  const auto of = [&](const char* name) { return json.value(name, std::int64_t(0)); };
-  return {.held = of("held"),
-          .delayed = of("delayed"),
-          .lost = of("lost"),
-          .duplicated = of("duplicated"),
-          .reordered = of("reordered"),
-          .corrupted = of("corrupted"),
-          .throttled = of("throttled"),
-          .throttled_bytes = of("throttled_bytes"),
-          .under_way = of("under_way")};
-}
+inline nlohmann::json to_json(const TrafficCounters& counters) { return counters; }
+inline TrafficCounters traffic_from_json(const nlohmann::json& json) { return json.get<TrafficCounters>(); }
 
 inline nlohmann::json to_json(const Sounding& sounding) {
   return {{"sent", sounding.sent},       {"arrived", sounding.arrived},
