@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <vector>
 
 namespace faultline::raft {
 namespace {
@@ -54,26 +55,13 @@ std::string_view PeerFramer::name(std::string_view frame) const {
 }
 
 std::span<const std::string_view> PeerFramer::names() const {
-  static constexpr std::array<std::string_view, 20> all{"AppendEntries",
-                                                        "AppendEntriesReply",
-                                                        "Forward",
-                                                        "Heartbeat",
-                                                        "Hello",
-                                                        "InstallSnapshot",
-                                                        "InstallSnapshotReply",
-                                                        "Introduction",
-                                                        "JoinReply",
-                                                        "JoinRequest",
-                                                        "LeaseQuestion",
-                                                        "LeaseReport",
-                                                        "PreVote",
-                                                        "PreVoteReply",
-                                                        "ReadIndex",
-                                                        "ReadIndexReply",
-                                                        "Refused",
-                                                        "RequestVote",
-                                                        "RequestVoteReply",
-                                                        "TimeoutNow"};
+  static const auto all = [] {
+    std::vector<std::string_view> sorted{"Heartbeat", "PreVote", "PreVoteReply"};
+    sorted.insert(sorted.end(), words.begin(), words.end());
+    sorted.insert(sorted.end(), messages.begin(), messages.end());
+    std::ranges::sort(sorted);
+    return sorted;
+  }();
   return all;
 }
 
