@@ -206,8 +206,8 @@ struct Decoder::Scratch {
   }
 
   // The messages of a stream's body. One that cannot be read ends them; if it is the first, it is the answer.
-  template <class Message, class Read>
-  std::variant<std::vector<Message>, HttpReply> messages(std::string_view body, Read read) {
+  template <class Stream, class Message, class Read>
+  Content messages(std::string_view body, Read read) {
     using End = Tape::Scanned::End;
     std::vector<Message> out;
     std::size_t at = 0;
@@ -228,21 +228,16 @@ struct Decoder::Scratch {
       if (message) out.push_back(std::move(*message));
       at = scanned.stop;
     }
-    return out;
+    return Stream{std::move(out)};
   }
 
   Content stream(Call call, std::string_view body) {
-    if (call == Call::watch) {
-      auto read = messages<WatchRequest>(body, [](Reader& reader) { return read_watch_request(reader, 0); });
-      if (auto* refused = std::get_if<HttpReply>(&read)) return std::move(*refused);
-      return Watches{std::get<0>(std::move(read))};
-    }
-    auto read = messages<kv::LeaseId>(body, [](Reader& reader) {
+    if (call == Call::watch)
+      return messages<Watches, WatchRequest>(body, [](Reader& reader) { return read_watch_request(reader, 0); });
+    return messages<Keepalives, kv::LeaseId>(body, [](Reader& reader) {
       Fields fields(reader, 0);
       return std::optional(read_lease_id(fields, "ID"));
     });
-    if (auto* refused = std::get_if<HttpReply>(&read)) return std::move(*refused);
-    return Keepalives{std::get<0>(std::move(read))};
   }
 };
 

@@ -4,6 +4,7 @@
 #include "messages_out.hpp"
 #include "writer.hpp"
 
+#include <algorithm>
 #include <array>
 #include <type_traits>
 
@@ -105,18 +106,19 @@ HttpReply lease_reply(Call call, const Header& header, kv::Revision revision, co
   });
 }
 
-std::string_view http_reason(int status) {
-  switch (status) {
-    case 400: return "Bad Request";
-    case 404: return "Not Found";
-    case 408: return "Request Timeout";
-    case 412: return "Precondition Failed";
-    case 429: return "Too Many Requests";
-    case 501: return "Not Implemented";
-    case 503: return "Service Unavailable";
-    case 504: return "Gateway Timeout";
-    default: return "Internal Server Error";
-  }
+struct HttpError {
+  int grpc_code;
+  int status;
+  std::string_view reason;
+};
+
+HttpError http_error(int grpc_code) {
+  constexpr HttpError errors[] = {
+      {1, 408, "Request Timeout"}, {3, 400, "Bad Request"},       {4, 504, "Gateway Timeout"},
+      {5, 404, "Not Found"},       {8, 429, "Too Many Requests"}, {9, 412, "Precondition Failed"},
+      {11, 400, "Bad Request"},    {12, 501, "Not Implemented"},  {14, 503, "Service Unavailable"}};
+  const HttpError* found = std::ranges::find(errors, grpc_code, &HttpError::grpc_code);
+  return found == std::end(errors) ? HttpError{grpc_code, 500, "Internal Server Error"} : *found;
 }
 
 }  // namespace
@@ -294,26 +296,12 @@ HttpReply stream_error_reply(const kv::Failure& failure) {
     append_number(error.name("grpc_code"), failure.code);
     append_number(error.name("http_code"), reply.status);
     append_json_string(error.name("message"), failure.message);
-    append_json_string(error.name("http_status"), http_reason(reply.status));
+    append_json_string(error.name("http_status"), http_error(failure.code).reason);
   }
   reply.body += '\n';
   return reply;
 }
 
-int http_status(int grpc_code) {
-  switch (grpc_code) {
-    case 0: return 200;
-    case 1: return 408;
-    case 3:
-    case 11: return 400;
-    case 4: return 504;
-    case 5: return 404;
-    case 8: return 429;
-    case 9: return 412;
-    case 12: return 501;
-    case 14: return 503;
-    default: return 500;
-  }
-}
+int http_status(int grpc_code) { return grpc_code == 0 ? 200 : http_error(grpc_code).status; }
 
 }  // namespace faultline::raft::gateway

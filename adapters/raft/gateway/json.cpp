@@ -64,15 +64,13 @@ std::uint32_t escaped_rune(std::string_view text, std::size_t& at) {
   return replacement;
 }
 
+// The control characters that have an escape of one letter, and their letters.
+constexpr std::string_view escaped_controls = "\a\b\f\n\r\t\v";
+constexpr std::string_view escape_letters = "abfnrtv";
+
 char single_escape(char c) {
-  switch (c) {
-    case 'b': return '\b';
-    case 'f': return '\f';
-    case 'n': return '\n';
-    case 'r': return '\r';
-    case 't': return '\t';
-    default: return c;
-  }
+  const std::size_t letter = escape_letters.find(c);
+  return letter == std::string_view::npos ? c : escaped_controls[letter];
 }
 
 }  // namespace
@@ -80,18 +78,9 @@ char single_escape(char c) {
 std::string quoted_character(unsigned char c) {
   constexpr std::string_view hex = "0123456789abcdef";
   const std::string digits{hex[c >> 4], hex[c & 15]};
-  switch (c) {
-    case '\'': return R"('\'')";
-    case '\\': return R"('\\')";
-    case '\a': return R"('\a')";
-    case '\b': return R"('\b')";
-    case '\f': return R"('\f')";
-    case '\n': return R"('\n')";
-    case '\r': return R"('\r')";
-    case '\t': return R"('\t')";
-    case '\v': return R"('\v')";
-    default: break;
-  }
+  if (c == '\'' || c == '\\') return {'\'', '\\', static_cast<char>(c), '\''};
+  const std::size_t control = escaped_controls.find(static_cast<char>(c));
+  if (control != std::string_view::npos) return {'\'', '\\', escape_letters[control], '\''};
   if (c < 0x20 || c == 0x7f) return "'\\x" + digits + "'";
   // Go takes the byte for a rune of Latin-1, and quotes those that print nothing.
   if ((c >= 0x80 && c <= 0xa0) || c == 0xad) return "'\\u00" + digits + "'";
