@@ -1,8 +1,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <array>
-#include <charconv>
 #include <initializer_list>
 #include <utility>
 #include <vector>
@@ -64,12 +62,6 @@ struct Names {
 const Names& names_of_extras() {
   thread_local const Names names;
   return names;
-}
-
-std::string to_hex(std::uint64_t number) {
-  std::array<char, 16> digits;
-  const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), number, 16).ptr;
-  return {digits.data(), end};
 }
 
 std::string joined(std::initializer_list<std::string_view> parts) {
@@ -419,7 +411,7 @@ Event to_event(const Event& invocation, std::string_view node, const Completion&
     extra.emplace_back(names.harness_error, Value(completion.harness_error));
   }
   if (completion.lost) extra.emplace_back(names.lost, Value(true));
-  if (completion.member_id) extra.emplace_back(names.member_id, Value(to_hex(*completion.member_id)));
+  if (completion.member_id) extra.emplace_back(names.member_id, Value(fmt::format("{:x}", *completion.member_id)));
   extra.emplace_back(names.node, Value(node));
   if (completion.raft_term) extra.emplace_back(names.raft_term, Value(*completion.raft_term));
   if (completion.revision) extra.emplace_back(names.revision, Value(*completion.revision));

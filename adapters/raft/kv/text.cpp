@@ -18,6 +18,13 @@ std::string number(Number value) {
   return std::to_string(static_cast<long long>(value));
 }
 
+template <class Item>
+std::string list_text(const std::vector<Item>& items, std::string_view separator, std::string (*text_of)(const Item&)) {
+  std::string out;
+  for (const Item& item : items) out.append(&item == &items.front() ? "" : separator).append(text_of(item));
+  return out;
+}
+
 std::string range_text(std::string_view key, std::string_view range_end) {
   return range_end.empty() ? in_quotes(key) : "[" + in_quotes(key) + ", " + in_quotes(range_end) + ")";
 }
@@ -43,22 +50,13 @@ std::string text(const Compare& compare) {
 
 std::string text(const Txn& txn);
 
-std::string text(const std::vector<Operation>& operations) {
-  std::string out;
-  for (const Operation& operation : operations) {
-    if (!out.empty()) out += "; ";
-    out += std::visit([](const auto& request) { return text(request); }, operation.request);
-  }
-  return out;
+std::string text(const Operation& operation) {
+  return std::visit([](const auto& request) { return text(request); }, operation.request);
 }
 
 std::string text(const Txn& txn) {
-  std::string out = "txn if (";
-  for (const Compare& compare : txn.compares) {
-    if (&compare != &txn.compares.front()) out += " and ";
-    out += text(compare);
-  }
-  return out + ") {" + text(txn.success) + "} else {" + text(txn.failure) + "}";
+  return "txn if (" + list_text(txn.compares, " and ", text) + ") {" + list_text(txn.success, "; ", text) + "} else {" +
+         list_text(txn.failure, "; ", text) + "}";
 }
 
 std::string text(const Compaction& compaction) { return "compact " + number(compaction.revision); }
@@ -76,14 +74,7 @@ std::string text(const SessionExpire& expire) {
 std::string text(const KeyValue& kv) {
   return in_quotes(kv.key) + '=' + in_quotes(kv.value) + " @" + number(kv.mod_revision) + " v" + number(kv.version);
 }
-std::string text(const std::vector<KeyValue>& kvs) {
-  std::string out = "[";
-  for (const KeyValue& kv : kvs) {
-    if (&kv != &kvs.front()) out += ", ";
-    out += text(kv);
-  }
-  return out + "]";
-}
+std::string text(const std::vector<KeyValue>& kvs) { return "[" + list_text(kvs, ", ", text) + "]"; }
 
 std::string text(const Failure& failure) { return number(failure.code) + ' ' + escape_controls(failure.message); }
 std::string text(const PutReply& reply) { return reply.prev_kv ? "put, was " + text(*reply.prev_kv) : "put"; }
@@ -93,14 +84,16 @@ std::string text(const RangeReply& reply) {
 std::string text(const DeleteReply& reply) {
   return "deleted " + number(reply.deleted) + (reply.prev_kvs.empty() ? "" : ", were " + text(reply.prev_kvs));
 }
-std::string text(const TxnReply& reply) {
-  std::string out = reply.succeeded ? "then {" : "else {";
-  for (const OperationReply& response : reply.responses) {
-    if (&response != &reply.responses.front()) out += "; ";
-    out += std::visit([](const auto& inner) { return text(inner); }, response.response);
-  }
-  return out + "}";
+std::string text(const TxnReply& reply);
+
+std::string text(const OperationReply& reply) {
+  return std::visit([](const auto& response) { return text(response); }, reply.response);
 }
+
+std::string text(const TxnReply& reply) {
+  return (reply.succeeded ? "then {" : "else {") + list_text(reply.responses, "; ", text) + "}";
+}
+
 std::string text(const CompactionReply&) { return "compacted"; }
 std::string text(const LeaseReply& reply) {
   return "lease " + number(reply.id) + (reply.ttl == 0 ? " gone" : " ttl " + number(reply.ttl));

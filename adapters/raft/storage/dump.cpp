@@ -22,8 +22,7 @@ std::string first_bytes(std::string_view data) {
 
 class Dump {
  public:
-  Dump(File& file, std::string path, const DumpOptions& options)
-      : file_(file), path_(std::move(path)), options_(options) {}
+  Dump(File& file, const DumpOptions& options) : file_(file), options_(options) {}
 
   Result<std::uint64_t> segment(std::uint64_t sequence);
   Result<std::uint64_t> snapshot();
@@ -38,7 +37,6 @@ class Dump {
   Result<void> chunks(const SnapshotHead& head);
 
   File& file_;
-  std::string path_;
   const DumpOptions& options_;
   std::uint64_t errors_ = 0;
 };
@@ -148,7 +146,7 @@ Result<std::uint64_t> dump(Disk& disk, const std::string& path, const DumpOption
   auto file = disk.open(path, Disk::Open::existing);
   if (!file) return file.error();
   const std::string name = path.substr(path.rfind('/') + 1);
-  Dump out(*file.value(), path, options);
+  Dump out(*file.value(), options);
   if (const auto segment = parse_segment_name(name)) return out.segment(segment->sequence);
   auto start = file.value()->read(0, snapshot_magic.size());
   if (!start) return start.error();
