@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -36,6 +37,14 @@ class JsonWriter {
   JsonWriter& seconds(double seconds);
   // Null when empty.
   JsonWriter& text_or_null(std::string_view text) { return text.empty() ? null() : string(text); }
+
+  // A list of strings: the items themselves, or what `text_of` makes of each.
+  template <class Items, class Text = std::identity>
+  JsonWriter& strings(const Items& items, bool in_line = false, Text text_of = {}) {
+    open_list(in_line);
+    for (const auto& one : items) string(std::invoke(text_of, one));
+    return close();
+  }
 
   // REQUIRES: everything opened is closed. Ends with a newline.
   std::string take();

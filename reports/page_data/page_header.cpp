@@ -3,6 +3,7 @@
 #include <faultline/formats.hpp>
 
 #include <algorithm>
+#include <array>
 #include <deque>
 #include <limits>
 #include <optional>
@@ -45,12 +46,6 @@ class Carried {
   std::vector<std::uint32_t> position_;
 };
 
-void write_texts(JsonWriter& json, std::string_view name, const std::vector<std::string>& texts) {
-  json.key(name).open_list(true);
-  for (const std::string& text : texts) json.string(text);
-  json.close();
-}
-
 void write_names(JsonWriter& json, const History& history, const PageHeader& header) {
   std::vector<std::string> functions;
   json.key("observers").open_list(true);
@@ -61,17 +56,14 @@ void write_names(JsonWriter& json, const History& history, const PageHeader& hea
   json.close();
   std::vector<std::string> keys;
   for (const Value& key : history.keys()) keys.push_back(key.is_null() ? "" : show_key(key, 80));
-  write_texts(json, "functions", functions);
-  write_texts(json, "keys", keys);
-  write_texts(json, "nodes", header.nodes);
-  write_texts(json, "errors", header.errors);
-  write_texts(json, "values", header.values);
-  json.key("columns").open_list(true);
-  for (const char* name : {"kind", "index", "time", "lane", "line", "process", "f", "key", "node", "error", "input",
-                           "output", "input2", "output2"}) {
-    json.string(name);
-  }
-  json.close();
+  json.key("functions").strings(functions, /*in_line=*/true);
+  json.key("keys").strings(keys, /*in_line=*/true);
+  json.key("nodes").strings(header.nodes, /*in_line=*/true);
+  json.key("errors").strings(header.errors, /*in_line=*/true);
+  json.key("values").strings(header.values, /*in_line=*/true);
+  constexpr std::array column_names{"kind", "index", "time",  "lane",  "line",   "process", "f",
+                                    "key",  "node",  "error", "input", "output", "input2",  "output2"};
+  json.key("columns").strings(column_names, /*in_line=*/true);
 }
 
 void write_faults(JsonWriter& json, const History& history, const PageClock& clock) {

@@ -155,9 +155,9 @@ void reports::write_properties(JsonWriter& json, const std::vector<Property>& pr
   json.open_list();
   for (const Property& property : properties) {
     json.open_object(true).key("id").string(outside(property.id)).key("claim").string(outside(property.claim));
-    json.key("state").string(to_string(property.state())).key("details").open_list(true);
-    for (const std::string& line : property_details(property)) json.string(line);
-    json.close().key("required").boolean(property.is_required);
+    json.key("state").string(to_string(property.state()));
+    json.key("details").strings(property_details(property), /*in_line=*/true);
+    json.key("required").boolean(property.is_required);
     json.key("count").number(property.count).key("attempts").number(property.attempts);
     if (property.slowest > Duration()) json.key("slowest").integer(property.slowest.count());
     if (property.limit > Duration()) json.key("limit").integer(property.limit.count());

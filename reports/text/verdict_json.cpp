@@ -139,6 +139,11 @@ void write_anomaly(JsonWriter& json, const History& history, const Anomaly& anom
   json.close();
 }
 
+JsonWriter& write_search_cost(JsonWriter& json, const SearchCost& cost) {
+  json.key("configurations").number(cost.configurations).key("peak_bytes").number(cost.peak_bytes);
+  return json.key("seconds").seconds(in_seconds(cost.time));
+}
+
 void write_key(JsonWriter& json, const KeyVerdict& key, VerdictKind kind) {
   write_key_value(json.open_object(true).key("key"), key.key)
       .key("verdict")
@@ -146,8 +151,7 @@ void write_key(JsonWriter& json, const KeyVerdict& key, VerdictKind kind) {
       .key("engine")
       .string(key.engine);
   json.key("operations").number(key.operations).key("longest_prefix").number(key.longest_prefix);
-  json.key("configurations").number(key.cost.configurations).key("peak_bytes").number(key.cost.peak_bytes);
-  json.key("seconds").seconds(in_seconds(key.cost.time));
+  write_search_cost(json, key.cost);
   if (!key.reason.empty()) json.key("reason").string(spoken(key.reason));
   if (key.legal_before != none) json.key("legal_before").number(key.legal_before);
   json.close();
@@ -178,17 +182,14 @@ void write_engines(JsonWriter& json, const Verdict& verdict) {
   json.key("engines").open_list();
   for (const EngineCost& engine : costs_by_engine(verdict)) {
     json.open_object(true).key("engine").string(engine.engine).key("keys").number(engine.keys);
-    json.key("configurations").number(engine.cost.configurations).key("peak_bytes").number(engine.cost.peak_bytes);
-    json.key("seconds").seconds(in_seconds(engine.cost.time)).close();
+    write_search_cost(json, engine.cost).close();
   }
   json.close();
 }
 
 void write_run(JsonWriter& json, const RunInfo& run) {
   json.key("run").string(run.directory).key("target").string(run.target).key("workload").string(run.workload);
-  json.key("nemesis").open_list(true);
-  for (const std::string& nemesis : run.nemesis) json.string(nemesis);
-  json.close();
+  json.key("nemesis").strings(run.nemesis, /*in_line=*/true);
   json.key("faults").open_list();
   for (const FaultEffect& fault : run.faults) {
     json.open_object(true)
@@ -260,8 +261,7 @@ void write_totals(JsonWriter& json, const ReportInput& input) {
       .key("under_fault")
       .number(c.under_fault);
   json.key("ok").number(c.ok).key("fail").number(c.fail).key("info").number(c.open).close();
-  json.key("cost").open_object(true).key("configurations").number(verdict.cost.configurations);
-  json.key("peak_bytes").number(verdict.cost.peak_bytes).key("seconds").seconds(in_seconds(verdict.cost.time)).close();
+  write_search_cost(json.key("cost").open_object(true), verdict.cost).close();
   write_engines(json, verdict);
 }
 
@@ -285,14 +285,9 @@ void write_details(JsonWriter& json, const ReportInput& input) {
   if (!input.condition.empty()) json.string(input.condition);
   for (const std::string& part : input.unchecked) json.string("not checked: " + part);
   json.close();
-  if (const std::vector<Qualification> all = qualifications(input); !all.empty()) {
-    json.key("qualifications").open_list();
-    for (const Qualification& one : all) json.string(one.line());
-    json.close();
-  }
-  json.key("warnings").open_list();
-  for (const std::string& text : input.history->warnings()) json.string(text);
-  json.close();
+  if (const std::vector<Qualification> all = qualifications(input); !all.empty())
+    json.key("qualifications").strings(all, /*in_line=*/false, &Qualification::line);
+  json.key("warnings").strings(input.history->warnings());
 }
 
 void write_isolation(JsonWriter& json, const Isolation& isolation) {
@@ -313,9 +308,7 @@ void write_consistency(JsonWriter& json, const ReportInput& input) {
   if (!caveat(input).empty()) json.key("caveat").string(caveat(input));
   if (input.verdict && input.verdict->consistency) json.key("consistency").string(input.verdict->consistency->asked);
   if (!input.verdict || !input.verdict->still_holds) return;
-  json.key("still_holds").open_list(true);
-  for (const std::string& level : *input.verdict->still_holds) json.string(level);
-  json.close();
+  json.key("still_holds").strings(*input.verdict->still_holds, /*in_line=*/true);
 }
 
 std::string_view origin_field(const Finding& finding) {
@@ -331,9 +324,7 @@ std::string_view origin_field(const Finding& finding) {
 void write_findings(JsonWriter& json, const Conclusion& conclusion) {
   const ReportInput& input = conclusion.input;
   const auto write_texts = [&json](std::string_view name, const std::vector<std::string>& texts) {
-    json.key(name).open_list();
-    for (const std::string& text : texts) json.string(outside(text, 500));
-    json.close();
+    json.key(name).strings(texts, /*in_line=*/false, [](const std::string& text) { return outside(text, 500); });
   };
   json.key("history_verdict").text_or_null(input.verdict ? to_string(history_verdict(input)) : "");
   json.key("findings").open_list();
@@ -429,11 +420,7 @@ std::string render_verdict_json(const Conclusion& conclusion) {
   json.key("vacuous").boolean(!input.vacuous.empty());
   json.key("untested").boolean(shows_nothing(input));
   if (input.verdict) json.key("search_verdict").string(to_string(searched(*input.verdict)));
-  if (!input.unwritten.empty()) {
-    json.key("unwritten").open_list();
-    for (const std::string& file : input.unwritten) json.string(spoken(file));
-    json.close();
-  }
+  if (!input.unwritten.empty()) json.key("unwritten").strings(input.unwritten, /*in_line=*/false, spoken);
   if (!input.failure.empty()) json.key("error").string(spoken(input.failure));
   write_totals(json, input);
   if (const Isolation* isolation = isolation_of(input)) write_isolation(json, *isolation);
@@ -455,20 +442,14 @@ std::string render_verdict_json(const Conclusion& conclusion) {
       json.open_object().key("detector").string(seen.detector).key("sentence").string(spoken(seen.sentence)).close();
     json.close();
   }
-  if (!input.story.empty()) {
-    json.key("story").open_list();
-    for (const std::string& sentence : input.story) json.string(spoken(sentence));
-    json.close();
-  }
+  if (!input.story.empty()) json.key("story").strings(input.story, /*in_line=*/false, spoken);
   if (input.run) write_run(json, *input.run);
   if (input.online) write_online(json, *input.online);
   json.key("source").text_or_null(history_file(input)).key("utc").text_or_null(input.utc);
   json.key("tool").open_object(true);
   for (const auto& [name, text] : input.tool) json.key(name).string(text);
   json.close();
-  json.key("commands").open_list();
-  for (const Command& command : commands(input)) json.string(command.line);
-  json.close();
+  json.key("commands").strings(commands(input), /*in_line=*/false, &Command::line);
   write_details(json, input);
   return json.close().take();
 }
