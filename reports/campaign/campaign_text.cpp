@@ -43,11 +43,6 @@ std::string failure_element(const CampaignFinding& f) {
                      as_xml(f.sentence), as_xml(rate_text(f)), as_xml(f.repro));
 }
 
-std::string test_case(std::string_view group, std::string_view name, std::string_view result) {
-  return fmt::format("    <testcase classname=\"{}\" name=\"{}\">\n{}    </testcase>\n", as_xml(group), as_xml(name),
-                     result);
-}
-
 std::string case_result(const CampaignReport& report, const CampaignCell& cell) {
   if (cell.canary) return {};
   if (cell.violated > 0) {
@@ -168,57 +163,46 @@ std::string render_campaign_markdown(const CampaignReport& report) {
 }
 
 std::string render_campaign_junit(const CampaignReport& report) {
-  std::size_t failures = 0, errors = 0, skipped = 0;
-  std::size_t tests = report.cells.size() + report.canaries.size();
-  std::set<const CampaignFinding*> reported;
+  std::size_t tests = 0, failures = 0, errors = 0, skipped = 0;
   std::string cases;
-  for (const CampaignCell& cell : report.cells) {
-    const std::string result = case_result(report, cell);
+  const auto add_case = [&](std::string_view group, std::string_view name, const std::string& result) {
+    ++tests;
     failures += result.find("<failure") != std::string::npos ? 1 : 0;
     errors += result.find("<error") != std::string::npos ? 1 : 0;
     skipped += result.find("<skipped") != std::string::npos ? 1 : 0;
-    cases += test_case(cell.target + " × " + cell.workload, cell.nemesis, result);
+    cases += fmt::format("    <testcase classname=\"{}\" name=\"{}\">\n{}    </testcase>\n", as_xml(group),
+                         as_xml(name), result);
+  };
+  std::set<const CampaignFinding*> reported;
+  for (const CampaignCell& cell : report.cells) {
+    add_case(cell.target + " × " + cell.workload, cell.nemesis, case_result(report, cell));
     if (cell.violated > 0 && !cell.canary) reported.insert(finding_of(report, cell));
   }
   // A test case has one failure, and a cell may have several findings.
   for (const CampaignFinding& f : report.findings) {
     if (f.state == FindingState::known || reported.contains(&f)) continue;
-    ++tests;
-    ++failures;
-    cases += test_case(f.target + " × " + f.workload, cause_text(f.cause, f.anomaly), failure_element(f));
+    add_case(f.target + " × " + f.workload, cause_text(f.cause, f.anomaly), failure_element(f));
   }
   for (const RefusedTest& test : refused_tests(report)) {
-    ++tests;
-    ++failures;
-    cases += test_case("the Raft suite", test.name,
-                       fmt::format("      <failure type=\"refused\" message=\"{}\"/>\n", xml(refusal_sentence(test))));
+    add_case("the Raft suite", test.name,
+             fmt::format("      <failure type=\"refused\" message=\"{}\"/>\n", xml(refusal_sentence(test))));
   }
   // The runs that it did finish would look like a pass.
   if (const std::string reason = why_unfinished(report); !reason.empty()) {
-    ++tests;
-    ++errors;
-    cases += test_case(report.hunt ? "hunt" : "campaign", "it ran to its end",
-                       fmt::format("      <error type=\"unfinished\" message=\"{}\"/>\n", as_xml(reason)));
+    add_case(report.hunt ? "hunt" : "campaign", "it ran to its end",
+             fmt::format("      <error type=\"unfinished\" message=\"{}\"/>\n", as_xml(reason)));
   }
-  for (const std::string& gap : required_gaps(report)) {
-    ++tests;
-    ++skipped;
-    cases += test_case("not tested", gap, "      <skipped/>\n");
-  }
+  for (const std::string& gap : required_gaps(report)) add_case("not tested", gap, "      <skipped/>\n");
   for (const TestGoal& gap : missing_faults(campaign_properties(report))) {
-    ++tests;
-    ++(gap.is_lost_fault() ? errors : skipped);
     const char* const element = gap.is_lost_fault() ? "error" : "skipped";
-    cases += test_case("not tested", gap.scope.empty() ? gap.name : gap.name + " in " + gap.scope,
-                       fmt::format("      <{} message=\"{}\"/>\n", element, as_xml(gap.reason)));
+    add_case("not tested", gap.scope.empty() ? gap.name : gap.name + " in " + gap.scope,
+             fmt::format("      <{} message=\"{}\"/>\n", element, as_xml(gap.reason)));
   }
   for (const CampaignCanary& c : report.canaries) {
     const bool missed = c.found == 0 && report.shard.empty();
-    errors += missed ? 1 : 0;
-    cases += fmt::format("    <testcase classname=\"planted bug\" name=\"{}\">\n{}    </testcase>\n", as_xml(c.name),
-                         missed ? fmt::format("      <error type=\"canary\" message=\"{} was {}; expected {}\"/>\n",
-                                              as_xml(c.name), canary_word(c), as_xml(c.expected))
-                                : "");
+    const std::string error = fmt::format("      <error type=\"canary\" message=\"{} was {}; expected {}\"/>\n",
+                                          as_xml(c.name), canary_word(c), as_xml(c.expected));
+    add_case("planted bug", c.name, missed ? error : "");
   }
   std::string properties = properties_for_junit(campaign_properties(report));
   if (const std::string programs = tested_programs(report); !programs.empty())
