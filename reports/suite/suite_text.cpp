@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <set>
 
 #include "campaign/changes.hpp"
@@ -19,6 +20,12 @@
 
 namespace faultline::reports {
 namespace {
+
+Value list_of_each(const auto& items, const auto& value_of) {
+  std::vector<Value> values;
+  for (const auto& item : items) values.push_back(value_of(item));
+  return Value::list(std::move(values));
+}
 
 Value problem_value(const SuiteReport& report, const SuiteProblem& problem) {
   const std::vector<std::string> blocked = report.tests_blocked_by(problem);
@@ -37,18 +44,17 @@ Value problem_value(const SuiteReport& report, const SuiteProblem& problem) {
                      {"blocks", Value::list({blocked.begin(), blocked.end()})}});
 }
 
+Value variant_value(const SuiteVariant& variant) {
+  std::vector<Value::Entry> entries{
+      {"name", variant.name}, {"state", words_of(variant.state).id}, {"detail", variant.detail}};
+  if (!variant.missing_fault.empty()) entries.emplace_back("missing_fault", variant.missing_fault);
+  return Value::map(std::move(entries));
+}
+
 Value test_value(const SuiteReport& report, const SuiteTest& test) {
-  std::vector<Value> variants;
-  variants.reserve(test.variants.size());
-  for (const SuiteVariant& variant : test.variants) {
-    std::vector<Value::Entry> entries{
-        {"name", variant.name}, {"state", words_of(variant.state).id}, {"detail", variant.detail}};
-    if (!variant.missing_fault.empty()) entries.emplace_back("missing_fault", variant.missing_fault);
-    variants.push_back(Value::map(std::move(entries)));
-  }
   std::vector<Value::Entry> fields{{"name", test.name},       {"topic", test.topic},
                                    {"title", test.title},     {"state", words_of(test.state()).id},
-                                   {"seconds", test.seconds}, {"variants", Value::list(std::move(variants))}};
+                                   {"seconds", test.seconds}, {"variants", list_of_each(test.variants, variant_value)}};
   if (const SuiteProblem* problem = report.problem_of(test))
     fields.emplace_back("failure", problem_value(report, *problem));
   if (test.state() == SuiteState::blocked) fields.emplace_back("blocked_by", test.leading_variant().blocked_by);
@@ -57,15 +63,11 @@ Value test_value(const SuiteReport& report, const SuiteTest& test) {
   return Value::map(std::move(fields));
 }
 
-Value failures_value(const SuiteReport& report) {
-  std::vector<Value> failures;
-  failures.reserve(report.failures.size());
-  for (const SuiteFailure& failure : report.failures)
-    failures.push_back(Value::map({{"test", failure.variant},
-                                   {"settings", failure.settings},
-                                   {"restart", failure.restart},
-                                   {"reliable", failure.is_reliable}}));
-  return Value::list(std::move(failures));
+Value suite_failure_value(const SuiteFailure& failure) {
+  return Value::map({{"test", failure.variant},
+                     {"settings", failure.settings},
+                     {"restart", failure.restart},
+                     {"reliable", failure.is_reliable}});
 }
 
 Value postponed_value(const SuiteReport& report) {
@@ -73,12 +75,18 @@ Value postponed_value(const SuiteReport& report) {
   return Value::list({variants.begin(), variants.end()});
 }
 
-Value missing_faults_value(const SuiteReport& report) {
-  std::vector<Value> faults;
-  faults.reserve(report.missing_faults.size());
-  for (const TestGoal& fault : report.missing_faults)
-    faults.push_back(Value::map({{"name", fault.name}, {"reason", fault.reason}, {"lost", fault.is_lost_fault()}}));
-  return Value::list(std::move(faults));
+Value missing_fault_value(const TestGoal& fault) {
+  return Value::map({{"name", fault.name}, {"reason", fault.reason}, {"lost", fault.is_lost_fault()}});
+}
+
+Value suite_finding_value(const CampaignFinding& finding) {
+  return Value::map({{"id", finding.id},
+                     {"class", finding.anomaly},
+                     {"cause", finding.cause},
+                     {"harms", harms_value(finding)},
+                     {"known", finding.state == FindingState::known},
+                     {"tests", Value::list({finding.tests.begin(), finding.tests.end()})},
+                     {"repro", finding.repro}});
 }
 
 const char* selection_of(const SuiteReport& report) {
@@ -124,48 +132,34 @@ std::string why_no_pass(const SuiteReport& report) {
 std::string render_suite_json(const SuiteReport& report) {
   static const std::map<int, const char*> verdicts{
       {0, "passed"}, {1, "failed"}, {2, "unknown"}, {3, "broken"}, {130, "interrupted"}};
-  std::vector<Value> tests, found, problems;
-  problems.reserve(report.problems.size());
-  for (const SuiteProblem& problem : report.problems) problems.push_back(problem_value(report, problem));
-  tests.reserve(report.tests.size());
-  found.reserve(report.findings.size());
-  for (const SuiteTest& test : report.tests) tests.push_back(test_value(report, test));
-  for (const CampaignFinding& finding : report.findings) {
-    found.push_back(Value::map({{"id", finding.id},
-                                {"class", finding.anomaly},
-                                {"cause", finding.cause},
-                                {"harms", harms_value(finding)},
-                                {"known", finding.state == FindingState::known},
-                                {"tests", Value::list({finding.tests.begin(), finding.tests.end()})},
-                                {"repro", finding.repro}}));
-  }
   std::string reason = why_no_pass(report);
   if (reason.empty() && !report.refused().empty()) reason = refusal_sentence(report.refused().front());
-  return to_json(Value::map({{"schema", 1},
-                             {"verdict", verdicts.at(report.exit_code())},
-                             {"exit_code", report.exit_code()},
-                             {"reason", reason.empty() ? report.counts_text() : reason},
-                             {"system", report.system},
-                             {"commit", report.commit},
-                             {"utc", report.utc},
-                             {"selection", selection_of(report)},
-                             {"shard", report.shard},
-                             {"missing_shards", static_cast<std::int64_t>(report.missing_shards)},
-                             {"warnings", Value::list({report.warnings.begin(), report.warnings.end()})},
-                             {"left_out", report.left_out()},
-                             {"missing_faults", missing_faults_value(report)},
-                             {"marks", report.marks},
-                             {"comparison", report.comparison ? comparison_value(*report.comparison) : Value()},
-                             {"directory", report.directory},
-                             {"seed", static_cast<std::int64_t>(report.seed)},
-                             {"seconds", report.seconds},
-                             {"notes", Value::list({report.notes.begin(), report.notes.end()})},
-                             {"raft_situations", raft_situations_value(report.raft_situations)},
-                             {"problems", Value::list(std::move(problems))},
-                             {"failures", failures_value(report)},
-                             {"postponed", postponed_value(report)},
-                             {"tests", Value::list(std::move(tests))},
-                             {"findings", Value::list(std::move(found))}})) +
+  return to_json(
+             Value::map({{"schema", 1},
+                         {"verdict", verdicts.at(report.exit_code())},
+                         {"exit_code", report.exit_code()},
+                         {"reason", reason.empty() ? report.counts_text() : reason},
+                         {"system", report.system},
+                         {"commit", report.commit},
+                         {"utc", report.utc},
+                         {"selection", selection_of(report)},
+                         {"shard", report.shard},
+                         {"missing_shards", static_cast<std::int64_t>(report.missing_shards)},
+                         {"warnings", Value::list({report.warnings.begin(), report.warnings.end()})},
+                         {"left_out", report.left_out()},
+                         {"missing_faults", list_of_each(report.missing_faults, missing_fault_value)},
+                         {"marks", report.marks},
+                         {"comparison", report.comparison ? comparison_value(*report.comparison) : Value()},
+                         {"directory", report.directory},
+                         {"seed", static_cast<std::int64_t>(report.seed)},
+                         {"seconds", report.seconds},
+                         {"notes", Value::list({report.notes.begin(), report.notes.end()})},
+                         {"raft_situations", raft_situations_value(report.raft_situations)},
+                         {"problems", list_of_each(report.problems, std::bind_front(problem_value, std::cref(report)))},
+                         {"failures", list_of_each(report.failures, suite_failure_value)},
+                         {"postponed", postponed_value(report)},
+                         {"tests", list_of_each(report.tests, std::bind_front(test_value, std::cref(report)))},
+                         {"findings", list_of_each(report.findings, suite_finding_value)}})) +
          "\n";
 }
 
