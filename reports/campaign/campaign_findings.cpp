@@ -108,13 +108,6 @@ void write_finding_folds(HtmlWriter& html, const CampaignReport& report, const C
 
 }  // namespace
 
-std::vector<const CampaignFinding*> findings_in_order(const CampaignReport& report) {
-  std::vector<const CampaignFinding*> ordered;
-  for (const FindingGroup group : {FindingGroup::unmatched, FindingGroup::matched, FindingGroup::accepted})
-    std::ranges::copy(findings_in(report, group), std::back_inserter(ordered));
-  return ordered;
-}
-
 std::string anchor_of(const CampaignFinding& finding) {
   return fmt::format("{}-{}", state_word(finding.state), finding.id);
 }

@@ -115,6 +115,13 @@ std::vector<const CampaignFinding*> findings_in(const CampaignReport& report, Fi
   return findings;
 }
 
+std::vector<const CampaignFinding*> findings_in_order(const CampaignReport& report) {
+  std::vector<const CampaignFinding*> ordered;
+  for (const FindingGroup group : {FindingGroup::unmatched, FindingGroup::matched, FindingGroup::accepted})
+    std::ranges::copy(findings_in(report, group), std::back_inserter(ordered));
+  return ordered;
+}
+
 std::string state_suffix(const CampaignReport& report, const CampaignFinding& finding) {
   const bool is_merely_first = finding.state == FindingState::fresh && group_of(finding) == FindingGroup::unmatched &&
                                report.nights.empty() && !finding.is_regression;

@@ -14,6 +14,8 @@ namespace faultline::reports {
 
 // The new ones first.
 std::vector<const CampaignFinding*> findings_in(const CampaignReport& report, FindingGroup group);
+// Those that fail the campaign come first, and among them those that match no known issue.
+std::vector<const CampaignFinding*> findings_in_order(const CampaignReport& report);
 // " (new)", " (still failing since 2026-11-01)". It is empty if there is no earlier result to compare with.
 std::string state_suffix(const CampaignReport& report, const CampaignFinding& finding);
 // What happened, after which faults, and how often. The command is not among them.

@@ -39,8 +39,6 @@ void write_campaign_facts(HtmlWriter& html, const CampaignReport& report);
 
 // campaign_findings.cpp
 
-// Those that fail the campaign come first, and among them those that match no known issue.
-std::vector<const CampaignFinding*> findings_in_order(const CampaignReport& report);
 std::string anchor_of(const CampaignFinding& finding);
 std::string_view tone_of(const CampaignFinding& finding);
 // "new", "accepted until 2027-02-01"

@@ -29,10 +29,8 @@ std::string finding_in_full(const CampaignReport& report, const CampaignFinding&
 std::string all_findings_in_full(const CampaignReport& report, const TerminalStyle& style) {
   std::string text;
   std::size_t number = 0;
-  for (const FindingGroup group : {FindingGroup::unmatched, FindingGroup::matched, FindingGroup::accepted}) {
-    for (const CampaignFinding* finding : findings_in(report, group))
-      text += finding_in_full(report, *finding, ++number, style);
-  }
+  for (const CampaignFinding* finding : findings_in_order(report))
+    text += finding_in_full(report, *finding, ++number, style);
   return text;
 }
 

@@ -82,8 +82,7 @@ std::string numbered_block(std::size_t number, const MarkedLine& title, const st
 }
 
 std::string screen_of(std::vector<std::string> parts, const TerminalStyle& style) {
-  std::erase(parts, "");
-  const std::string text = join(parts, "\n");
+  const std::string text = join_non_empty(std::move(parts), "\n");
   return style.utf8 ? text : to_ascii(text);
 }
 

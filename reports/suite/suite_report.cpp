@@ -132,11 +132,7 @@ std::string SuiteProblem::recurrence() const {
   return join(sentences, " ");
 }
 
-std::string SuiteProblem::evidence() const {
-  std::vector<std::string> sentences{why_unexplained, recurrence(), why_new};
-  std::erase(sentences, "");
-  return join(sentences, " ");
-}
+std::string SuiteProblem::evidence() const { return join_non_empty({why_unexplained, recurrence(), why_new}, " "); }
 
 const SuiteVariant& SuiteTest::leading_variant() const {
   const SuiteVariant* unmet = variant_with_unmet_situation(*this);
