@@ -128,11 +128,6 @@ std::string json_text(std::string_view text) {
 }
 
 std::string value_json(const Value& value) {
-  const auto joined = [](std::span<const Value> items) {
-    std::string text;
-    for (const Value& item : items) text += (text.empty() ? "" : ",") + value_json(item);
-    return text;
-  };
   switch (value.kind()) {
     case Value::Kind::null: return "null";
     case Value::Kind::boolean: return value.as_boolean() ? "true" : "false";
@@ -142,7 +137,11 @@ std::string value_json(const Value& value) {
       return fmt::format("{{\"real\":\"{}\"}}", value.to_string());
     case Value::Kind::string: return json_text(value.as_text());
     case Value::Kind::keyword: return fmt::format("{{\"keyword\":{}}}", json_text(value.as_text()));
-    case Value::Kind::list: return "[" + joined(value.as_list()) + "]";
+    case Value::Kind::list: {
+      std::string text;
+      for (const Value& item : value.as_list()) text += (text.empty() ? "" : ",") + value_json(item);
+      return "[" + text + "]";
+    }
     case Value::Kind::map: {
       std::string text;
       for (const Value::Entry& entry : value.as_map()) {
@@ -310,6 +309,9 @@ class Fields {
   std::uint64_t take_number(const std::string& name, std::uint64_t limit = UINT64_MAX) {
     return number(take(name), name, limit);
   }
+  OperationIndex take_operation(const std::string& name) {
+    return static_cast<OperationIndex>(take_number(name, none - 1));
+  }
   std::vector<OperationIndex> take_operations(const std::string& name) {
     const Json& field = take(name);
     if (!field.is_array())
@@ -389,8 +391,8 @@ Value value_from(const Json& json, const std::string& place, int depth = 0) {
   }
   Fields fields(json, place);
   Value value;
-  if (fields.take_if_present("keyword") != nullptr) {
-    value = Value::keyword(Fields(json, place).take_text("keyword"));
+  if (fields.has("keyword")) {
+    value = Value::keyword(fields.take_text("keyword"));
   } else if (const Json* real = fields.take_if_present("real")) {
     value = real_from(*real, place);
   } else if (const Json* tagged = fields.take_if_present("tagged")) {
@@ -421,9 +423,7 @@ KeyProof key_from(const Json& json, std::size_t index) {
   if (proof.kind == VerdictKind::invalid) {
     proof.core = fields.take_operations("core");
     proof.context = fields.take_operations("context");
-    if (fields.take_if_present("since") != nullptr) {
-      proof.since = static_cast<OperationIndex>(Fields(json, place).take_number("since", none - 1));
-    }
+    if (fields.has("since")) proof.since = fields.take_operation("since");
     if (fields.has("prices")) proof.prices = fields.take_prices("prices");
     if (fields.has("elements")) {
       const Value elements = value_from(fields.take("elements"), place);
@@ -443,9 +443,7 @@ std::span<const Json> listed(const Json& json, std::string_view what) {
 
 Dependency edge_from(const Json& json) {
   Fields fields(json, "an edge");
-  const auto named = [&](const char* field) {
-    return fields.has(field) ? static_cast<OperationIndex>(fields.take_number(field, none - 1)) : none;
-  };
+  const auto named = [&](const char* field) { return fields.has(field) ? fields.take_operation(field) : none; };
   Dependency edge;
   edge.kind =
       static_cast<Dependency::Kind>(fields.take_choice("kind", {"ww", "wr", "rw", "session", "real-time", "known"}));
@@ -499,7 +497,7 @@ MvccProof mvcc_from(Fields& certificate) {
     if (fields.has("lease")) {
       cause.lease = integer_from(fields.take("lease"), "lease");
     } else {
-      cause.operation = static_cast<OperationIndex>(fields.take_number("operation", none - 1));
+      cause.operation = fields.take_operation("operation");
       cause.took_else = fields.take_choice("branch", {"then", "else"}) == 1;
     }
     fields.finish();
@@ -508,7 +506,7 @@ MvccProof mvcc_from(Fields& certificate) {
     Fields fields(json, "a violation");
     MvccProof::Violation& violation = proof.violations.emplace_back();
     violation.name = fields.take_text("class");
-    violation.culprit = static_cast<OperationIndex>(fields.take_number("culprit", none - 1));
+    violation.culprit = fields.take_operation("culprit");
     violation.key = fields.take_text("key");
     for (const Json& revision : listed(fields.take("revisions"), "revisions"))
       violation.revisions.push_back(integer_from(revision, "revisions", 0));
