@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <array>
 #include <faultline/formats.hpp>
 
 #include "goal_json.hpp"
@@ -55,6 +56,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
+constexpr std::array<std::string_view, 4> outcome_words{"valid", "invalid", "unknown", "broken"};
 constexpr std::size_t longest_sentence = 1000, longest_story = 4000, longest_shape = 400, longest_program = 200;
 
 // Null for anything but an object.
@@ -257,15 +259,7 @@ std::vector<FaultSeen> asked_faults(const RunSpec& run) {
 
 }  // namespace
 
-std::string_view to_string(Outcome outcome) {
-  switch (outcome) {
-    case Outcome::valid: return "valid";
-    case Outcome::invalid: return "invalid";
-    case Outcome::unknown: return "unknown";
-    case Outcome::broken: return "broken";
-  }
-  FL_ASSERT(false && "unknown outcome");
-}
+std::string_view to_string(Outcome outcome) { return outcome_words.at(static_cast<std::size_t>(outcome)); }
 
 std::vector<std::string> Record::classes() const {
   std::vector<std::string> names;
@@ -322,9 +316,7 @@ Result<Record> record_from(std::string_view line) {
   Record record{.index = as_count(object.get("index")), .run = as_string(object.get("run"))};
   if (record.run.empty() || object.get("index").is_null())
     return Error::environment("this is not a line of a campaign's results");
-  for (const Outcome o : {Outcome::valid, Outcome::invalid, Outcome::unknown}) {
-    if (as_string(object.get("outcome")) == to_string(o)) record.outcome = o;
-  }
+  io("outcome", as_word(record.outcome, outcome_words));
   io("sentence", record.sentence);
   record.findings = findings_in_line(object);
   io("planned", record.planned);
@@ -349,13 +341,9 @@ Record read_outcome(const Matrix& matrix, const RunSpec& run, int exit_code, std
   if (!matrix.simulated(run)) record.printed_directory = as_string(object.get("run"));
   if (matrix.simulated(run) && !failures.empty()) record.printed_directory = as_string(failures.front().get("run"));
   const bool agrees = object.get("exit_code") == Value(exit_code);
-  switch (exit_code) {
-    case 0: record.outcome = Outcome::valid; break;
-    case 1: record.outcome = Outcome::invalid; break;
-    case 2: record.outcome = Outcome::unknown; break;
-    default: break;
-  }
-  if (!agrees) record.outcome = Outcome::broken;
+  constexpr std::array by_exit_code{Outcome::valid, Outcome::invalid, Outcome::unknown};
+  if (agrees && exit_code >= 0 && exit_code < std::ssize(by_exit_code))
+    record.outcome = by_exit_code[static_cast<std::size_t>(exit_code)];
   if (record.outcome == Outcome::broken) {
     record.sentence = clip(as_string(object.get("error")), longest_sentence);
     if (record.sentence.empty()) record.sentence = clip(as_string(object.get("reason")), longest_sentence);

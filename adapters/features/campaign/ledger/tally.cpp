@@ -69,16 +69,6 @@ std::string earlier_version(const Subject& target, const std::string& a, const s
   return a.empty() ? b : a;
 }
 
-int rank(FindingState state) {
-  switch (state) {
-    case FindingState::fresh: return 0;
-    case FindingState::again: return 1;
-    case FindingState::overdue: return 2;
-    case FindingState::known: return 3;
-  }
-  FL_ASSERT(false && "unknown state");
-}
-
 // A run directory names its description by an absolute path, which does not exist where a CI artifact is downloaded.
 std::string system_option(const RunSpec& run, const Record& record) {
   if (!run.options.contains("system")) return {};
@@ -334,8 +324,9 @@ std::vector<CampaignFinding> FindingTally::findings() const {
     const Subject& target = matrix_.targets[matrix_.cells[*entry.cells.begin()].target];
     shown.flaky = !target.simulated && shown.failed < shown.runs;
   }
-  std::ranges::stable_sort(findings, {},
-                           [](const CampaignFinding& one) { return std::pair(rank(one.state), one.run_ids.front()); });
+  std::ranges::stable_sort(findings, {}, [](const CampaignFinding& one) {
+    return std::tuple(one.state == FindingState::known, one.state, one.run_ids.front());
+  });
   return findings;
 }
 
