@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "adapters/platform/read_file.hpp"
+#include "reports/campaign/campaign_lines.hpp"
 #include "reports/campaign/campaign_parts.hpp"
 #include "reports/finding_title.hpp"
 
