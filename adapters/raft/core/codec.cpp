@@ -158,7 +158,6 @@ void list_fields(Io& io, Config& c) {
 }
 
 void list_fields(auto& io, Snapshot& s) { io(s.index, s.term, s.config, s.size, s.checksum); }
-void list_fields(auto& io, HardState& h) { io(h.term, h.vote, h.commit); }
 void list_fields(auto& io, ReadId& id) { io(id.node, id.boot, id.sequence); }
 
 void list_fields(auto& io, Hello& m) {
@@ -198,32 +197,6 @@ void read_body(Reader& r, Body& body, std::uint8_t kind) {
   }
 }
 
-template <class... Fields>
-std::string encode_alone(const Fields&... fields) {
-  std::string bytes;
-  Writer{bytes}(fields...);  // They are whole once the writer is gone.
-  return bytes;
-}
-
-template <class T>
-Result<T> finish(Reader& r, T value, std::string_view what) {
-  r.end();
-  if (r.failed()) return r.error(what);
-  return value;
-}
-
-template <class T>
-Result<T> decode_alone(std::string_view bytes, std::string_view what) {
-  Reader r(bytes);
-  T value;
-  r(value);
-  return finish(r, std::move(value), what);
-}
-
-void read_version(Reader& r) {
-  if (r.integer<std::uint8_t>() != wire_version) r.fail("not version " + std::to_string(wire_version));
-}
-
 }  // namespace
 
 void encode_onto(std::string& bytes, const Message& message) {
@@ -241,7 +214,7 @@ std::string encode(const Message& message) {
 
 Result<void> decode_message(std::string_view bytes, Message& message) {
   Reader r(bytes);
-  read_version(r);
+  if (r.integer<std::uint8_t>() != wire_version) r.fail("not version " + std::to_string(wire_version));
   const auto kind = r.integer<std::uint8_t>();
   r(message.from, message.to, message.term, message.stay);
   if (!r.failed()) read_body(r, message.body, kind);
@@ -256,23 +229,19 @@ Result<Message> decode_message(std::string_view bytes) {
   return message;
 }
 
-std::string encode(const Entry& entry) { return encode_alone(entry); }
-Result<Entry> decode_entry(std::string_view bytes) { return decode_alone<Entry>(bytes, "entry"); }
+std::string encode(const Config& config) {
+  std::string bytes;
+  Writer{bytes}(config);  // They are whole once the writer is gone.
+  return bytes;
+}
 
-std::string encode(const Config& config) { return encode_alone(config); }
-Result<Config> decode_config(std::string_view bytes) { return decode_alone<Config>(bytes, "configuration"); }
-
-std::string encode(const HardState& hard_state) { return encode_alone(hard_state); }
-Result<HardState> decode_hard_state(std::string_view bytes) { return decode_alone<HardState>(bytes, "hard state"); }
-
-std::string encode(const Snapshot& snapshot) { return encode_alone(wire_version, snapshot); }
-
-Result<Snapshot> decode_snapshot(std::string_view bytes) {
+Result<Config> decode_config(std::string_view bytes) {
   Reader r(bytes);
-  read_version(r);
-  Snapshot snapshot;
-  r(snapshot);
-  return finish(r, std::move(snapshot), "snapshot");
+  Config config;
+  r(config);
+  r.end();
+  if (r.failed()) return r.error("configuration");
+  return config;
 }
 
 }  // namespace faultline::raft

@@ -72,12 +72,6 @@ TEST(Codec, WhatIsEncodedComesBack) {
     const auto back = decode_message(encode(m));
     ASSERT_TRUE(back.ok()) << back.error().to_string();
     ASSERT_EQ(back.value(), m);
-    const Snapshot s = snapshot(rng);
-    ASSERT_EQ(decode_snapshot(encode(s)).value(), s);
-    const Entry e = entry(rng);
-    ASSERT_EQ(decode_entry(encode(e)).value(), e);
-    const HardState h{Term{number(rng)}, NodeId{number(rng)}, LogIndex{number(rng)}};
-    ASSERT_EQ(decode_hard_state(encode(h)).value(), h);
   }
 }
 
