@@ -1,7 +1,6 @@
-// Text in lower case, for comparing names in any case. Pure; not installed.
+// Text with the letters of ASCII in lower case, whatever the locale. Pure; not installed.
 #pragma once
 
-#include <cctype>
 #include <string>
 #include <string_view>
 
@@ -9,7 +8,7 @@ namespace faultline {
 
 inline std::string lower_case(std::string_view text) {
   std::string lower(text);
-  for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  for (char& c : lower) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
   return lower;
 }
 

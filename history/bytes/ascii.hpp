@@ -1,8 +1,7 @@
-// Blanks and letters of ASCII, as the readers take them whatever the locale.
+// Blanks of ASCII, as the readers take them whatever the locale.
 #pragma once
 
 #include <algorithm>
-#include <string>
 #include <string_view>
 
 namespace faultline::ascii {
@@ -21,12 +20,6 @@ inline std::string_view without_blanks(std::string_view text) {
 
 inline std::string_view after_separators(std::string_view text) {
   return text.substr(std::min(text.find_first_not_of(separators), text.size()));
-}
-
-inline std::string lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return out;
 }
 
 }  // namespace faultline::ascii

@@ -8,6 +8,7 @@
 #include <faultline/text.hpp>
 
 #include "crash_report.hpp"
+#include "history/base/lower_case.hpp"
 #include "log_text.hpp"
 
 namespace faultline::causes {
@@ -178,7 +179,7 @@ class CrashReader {
     for (std::size_t at = fatal + 1; at < std::min(lines_.size(), fatal + 1 + near_reach); ++at) {
       if (!is_empty && !are_last_words && !lines_[at].starts_with(' ')) break;
       if (!is_telling(at)) continue;
-      if (reports_trouble(lines_[at]) || has_any(lowercase(lines_[at]), {"reason", "cause"})) return at;
+      if (reports_trouble(lines_[at]) || has_any(lower_case(lines_[at]), {"reason", "cause"})) return at;
       if (!next) next = at;
     }
     if (next || !is_empty) return next;

@@ -6,7 +6,7 @@
 #include <faultline/node_cause.hpp>
 #include <faultline/text.hpp>
 
-#include "bytes/ascii.hpp"
+#include "history/base/lower_case.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::causes {
@@ -33,7 +33,7 @@ std::vector<std::string> constant_words(std::string_view text) {
   std::vector<std::string> words;
   while (!text.empty()) {
     const std::string_view word = leading(text, is_in_word);
-    if (word.size() > 1 && !is_variable(word)) words.push_back(lowercase(word));
+    if (word.size() > 1 && !is_variable(word)) words.push_back(lower_case(word));
     text.remove_prefix(std::max<std::size_t>(word.size(), 1));
   }
   return words;
@@ -150,8 +150,6 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(0, text.find_last_not_of(' ') + 1);
 }
 
-std::string lowercase(std::string_view text) { return ascii::lower(text); }
-
 std::string file_name(std::string_view location) { return std::string(before(after_last(location, "/ ("), ":")); }
 
 std::string_view as_printed(std::string_view line) {
@@ -173,7 +171,7 @@ std::string_view as_printed(std::string_view line) {
 
 Level level_of(std::string_view line) {
   constexpr std::size_t header_bytes = 120, header_words = 3;
-  if (line.starts_with('{')) return level_named(lowercase(json_field(line, {"level", "severity", "@level"})));
+  if (line.starts_with('{')) return level_named(lower_case(json_field(line, {"level", "severity", "@level"})));
   // glog begins a line with "F0102 ", and capnslog with "C | ".
   const bool is_glog = line.size() > 5 && line.find_first_not_of(digits, 1) >= 5;
   if (is_glog || line.find(" | ") == 1) {
@@ -205,8 +203,8 @@ bool is_banner(std::string_view line) {
 }
 
 bool is_network_noise(std::string_view line) {
-  return has_any(lowercase(line), {"connection refused", "connection reset", "broken pipe", "timed out", "i/o timeout",
-                                   "no route to host", "is unreachable", "econnre", "epipe"});
+  return has_any(lower_case(line), {"connection refused", "connection reset", "broken pipe", "timed out", "i/o timeout",
+                                    "no route to host", "is unreachable", "econnre", "epipe"});
 }
 
 std::string masked(std::string_view text, const std::vector<std::string>& node_names) {
@@ -262,8 +260,8 @@ std::string message_template(std::string_view line, const std::vector<std::strin
 bool reports_trouble(std::string_view line) {
   const causes::Level level = causes::level_of(causes::as_printed(line));
   if (level != causes::Level::none) return level >= causes::Level::warning;
-  return causes::has_any(causes::lowercase(line), {"error", "fatal", "panic", "exception", "fail", "cannot", "can't",
-                                                   "could not", "unable to", "corrupt", "invalid", "reject", "assert"});
+  return causes::has_any(lower_case(line), {"error", "fatal", "panic", "exception", "fail", "cannot", "can't",
+                                            "could not", "unable to", "corrupt", "invalid", "reject", "assert"});
 }
 
 }  // namespace faultline

@@ -24,7 +24,6 @@ std::string_view after(std::string_view text, std::string_view mark);
 // The text after the last of these characters, or all of it.
 std::string_view after_last(std::string_view text, std::string_view characters);
 std::string_view trimmed(std::string_view text);
-std::string lowercase(std::string_view text);
 
 // "log.rs" for "src/raft/log.rs:88:9".
 std::string file_name(std::string_view location);

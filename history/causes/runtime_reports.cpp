@@ -3,6 +3,7 @@
 #include <set>
 
 #include "crash_report.hpp"
+#include "history/base/lower_case.hpp"
 #include "history/base/phrases.hpp"
 #include "log_text.hpp"
 
@@ -55,7 +56,7 @@ std::vector<std::string> go_functions(LogLines lines) {
     if (name == "panic") functions.clear();
     const bool is_runtime = starts_with_any(call, {"runtime.", "runtime/", "internal/", "sync."});
     const bool is_logger = starts_with_any(name, {"log.", "zap.", "zapcore.", "logrus.", "zerolog."});
-    const std::string method = lowercase(after_last(name, "."));
+    const std::string method = lower_case(after_last(name, "."));
     const bool only_raises = starts_with_any(method, {"panic", "fatal", "assert", "_assert"}) || method == "must";
     if (!is_runtime && !is_logger && !only_raises) functions.push_back(without_closure_numbers(name));
   }

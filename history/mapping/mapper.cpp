@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "bytes/ascii.hpp"
+#include "history/base/lower_case.hpp"
 #include "shown.hpp"
 #include "vocabulary.hpp"
 #include "words.hpp"
@@ -17,7 +17,7 @@ constexpr std::string_view rest_suffix = ".*";
 
 // The name under which an unused field is kept in its event. Models and reports find theirs at any depth.
 std::string extra_name(const std::string& path) {
-  const std::string last = ascii::lower(path.substr(path.rfind('.') + 1));
+  const std::string last = lower_case(path.substr(path.rfind('.') + 1));
   if (last == "version") return last;
   if (path.ends_with(last) && is_listed(" ttl node revision mod_revision final? ", last)) return last;
   return is_field_name(path) || path == "error" ? "file:" + path : path;
@@ -138,7 +138,7 @@ std::optional<Value> Mapper::field_or_rest(Role role) {
 
 std::optional<std::string_view> Mapper::renamed(const Value& f) {
   for (Entry* entry : entries(Role::operation_name)) {
-    if (!matches(entry->word, f) && ascii::lower(entry->word) != ascii::lower(word_of(f))) continue;
+    if (!matches(entry->word, f) && lower_case(entry->word) != lower_case(word_of(f))) continue;
     entry->is_used = true;
     return entry->operation;
   }
@@ -158,7 +158,7 @@ Complaint Mapper::unnamed(const Value& f) const {
 
 bool Mapper::skips() {
   for (Entry* entry : entries(Role::skip)) {
-    if (ascii::lower(entry->word) != ascii::lower(f_)) continue;
+    if (lower_case(entry->word) != lower_case(f_)) continue;
     entry->is_used = true;
     account_.skipped_operations.add(std::string(f_));
     return true;

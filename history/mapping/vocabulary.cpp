@@ -4,7 +4,7 @@
 #include <array>
 
 #include "base/glob.hpp"
-#include "bytes/ascii.hpp"
+#include "history/base/lower_case.hpp"
 
 namespace faultline::mapped {
 
@@ -24,7 +24,7 @@ bool matches(std::string_view pattern, const Value& value) {
 bool is_blank(const Value& value) { return value.is_null() || (value.is_string() && value.as_text().empty()); }
 
 std::string squeezed(std::string_view name) {
-  std::string word = ascii::lower(name);
+  std::string word = lower_case(name);
   std::erase_if(word, [](unsigned char c) { return c < 0x80 && (c < 'a' || c > 'z') && (c < '0' || c > '9'); });
   return word;
 }
@@ -45,7 +45,7 @@ std::optional<Role> usual_outcome(const Value& status) {
   if (status.is_boolean()) return status.as_boolean() ? Role::ok : Role::fail;
   if (!is_word(status)) return std::nullopt;
   // Other signs stay, because "!ok" and "ok?" are not "ok".
-  std::string word = ascii::lower(status.as_text());
+  std::string word = lower_case(status.as_text());
   std::erase_if(word, [](char c) { return c == ' ' || c == '_' || c == '-' || c == ':'; });
   if (is_listed(ok, word) || status.as_text() == "1") return Role::ok;
   if (is_listed(fail, word)) return Role::fail;

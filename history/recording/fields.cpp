@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "bytes/ascii.hpp"
+#include "history/base/lower_case.hpp"
 #include "inferences.hpp"
 #include "mapping/layout.hpp"
 #include "mvcc/etcd_directory.hpp"
@@ -34,7 +34,7 @@ Field standard_field(std::string_view name) {
 }
 
 std::string_view looks_like(std::string_view name) {
-  const std::string small = ascii::lower(name);
+  const std::string small = lower_case(name);
   for (const Lookalikes& entry : lookalikes) {
     if (small == entry.field || entry.names.find(" " + small + " ") != std::string_view::npos) return entry.field;
   }

@@ -13,7 +13,7 @@
 #include <unordered_map>
 #include <unordered_set>
 
-#include "bytes/ascii.hpp"
+#include "history/base/lower_case.hpp"
 #include "mapping/vocabulary.hpp"
 #include "words.hpp"
 
@@ -71,7 +71,7 @@ std::string Records::spelling(std::string_view name) {
   const auto is_capital = [](char c) { return c >= 'A' && c <= 'Z'; };
   const bool camel_case =
       std::any_of(name.begin(), name.end(), is_small) && std::any_of(name.begin() + 1, name.end(), is_capital);
-  return camel_case ? std::string(name) : ascii::lower(name);
+  return camel_case ? std::string(name) : lower_case(name);
 }
 
 std::string_view Records::function(std::string_view name) {

@@ -9,6 +9,7 @@
 #include "checker/cumulative/cumulative.hpp"
 #include "checker/explain/recording.hpp"
 #include "checker/prepare.hpp"
+#include "history/base/lower_case.hpp"
 #include "history/causes/log_text.hpp"
 #include "history/mapping/mapping.hpp"
 #include "history/mapping/vocabulary.hpp"
@@ -111,7 +112,7 @@ std::size_t count_late_additions(const History& history) {
 
 // Such a cas has compared nothing. --failed-cas observe would take it for a mismatch, and raise a false alarm.
 bool was_not_served(const Value& error) {
-  const std::string text = causes::lowercase(error.to_string());
+  const std::string text = lower_case(error.to_string());
   return proves_nothing(error) || causes::has_any(text, {"connect", "econn", "unreachable", "unavailable", "leader"});
 }
 
