@@ -113,7 +113,7 @@ def hunts_a_described_store(bench):
     build = """echo '${{ x }} $HOME "a": #' >""" + str(bench.folder / 'built')
     for service in 'github', 'gitlab':
         project.init(f'--ci {service} --package {project.package} --build {shlex.quote(build)}', cwd='my kv')
-        assert project.play(service) == 0 and 'my-kv' in project.summary(service)
+        assert project.play(service, '1m') == 0 and 'my-kv' in project.summary(service)
         assert (bench.folder / 'built').read_text() == '${{ x }} $HOME "a": #\n'
         (bench.folder / 'built').unlink()
         project.remove_night()
@@ -123,8 +123,7 @@ def hunts_an_etcd_binary(bench):
     project = Project(bench)
     (project.root / 'Makefile').write_text(f'all:\n\tinstall -D {shutil.which("etcd")} bin/etcd-under-test\n')
     project.init(f'--ci github --binary bin/etcd-under-test --package {project.package}')
-    # The distribution's etcd has known bugs, and some of them are found within seconds.
-    assert project.play('github', '20s') == 0
+    assert project.play('github', '1m') == 0
     assert 'bin/etcd-under-test' in (bench.folder / 'artefacts/night/results.jsonl').read_text()
 
 

@@ -4,10 +4,10 @@ set_tests_properties(readme.guide.slow_the_example_is_broken_found_fixed_and_gua
 
 # Other tests run the commands of these pages: release.deterministic, tests/install/bare-root, RemoteManual, tiers.suite,
 # install.ten_lines_against_the_package, subjects.deployments, subjects.slow_systems, readme.guide, hosts.in_place,
-# and the one below.
+# and the one below. Those of containers.md need Docker and Kubernetes, like hosts.docker and kubernetes.via.
 file(GLOB pages CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/README.md ${PROJECT_SOURCE_DIR}/docs/*/*.md inline.md)
 list(FILTER pages EXCLUDE REGEX "/docs/guide/[^/]*$")
-list(FILTER pages EXCLUDE REGEX "/(deterministic|in-place|installing|search|remote-hosts|testing|your-own-raft|your-protocol|raftd|ratis-.*)\\.md$")
+list(FILTER pages EXCLUDE REGEX "/(containers|deterministic|in-place|installing|search|remote-hosts|testing|your-own-raft|your-protocol|raftd|ratis-.*)\\.md$")
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${pages})
 foreach(page IN LISTS pages)
   file(STRINGS ${page} blocks REGEX "^```sh")
