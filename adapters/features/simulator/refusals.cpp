@@ -96,8 +96,8 @@ Result<SimulatedAction> Engine::accept(const Fault& fault) const {
   auto wanted = action::read(fault, names);
   if (!wanted) return wanted.error();
   if (auto possible = std::visit(Refusal{*this, fault}, wanted.value()); !possible) return possible.error();
-  const auto simulated = []<class Action>(const Action& asked) -> SimulatedAction {
-    if constexpr (std::is_constructible_v<SimulatedAction, Action>) return asked;
+  const auto simulated = []<class Action>(const Action& action) -> SimulatedAction {
+    if constexpr (std::is_constructible_v<SimulatedAction, Action>) return action;
     FL_ASSERT(false && "Refusal lets no other fault pass");
   };
   return std::visit(simulated, wanted.value());
