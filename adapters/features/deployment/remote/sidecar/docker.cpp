@@ -54,11 +54,14 @@ class DockerContainer final : public MemberContainer {
 
   // After a restart, `inspect` no longer has the status.
   std::optional<agent::DaemonExit> exit() override {
-    const auto status = exits_->read_line(std::chrono::seconds(1));
+    auto status = exits_->read_line(std::chrono::seconds(1));
     const auto now = runtime_.inspect(container_.id);
+    const bool has_ended = now && now.value().pid != container_.pid;
+    // On a busy host, the event can come after `inspect` has shown the end.
+    if (!status && has_ended) status = exits_->read_line(std::chrono::seconds(5));
     if (status) return agent::exit_of_container(std::atoi(status.value().c_str()), now && now.value().is_out_of_memory);
-    if (!now || now.value().pid == container_.pid) return std::nullopt;
-    return agent::DaemonExit{"has ended, and " + runtime_.program() + " does not say why", true};
+    if (!has_ended) return std::nullopt;
+    return agent::DaemonExit{"ended for an unknown reason", true};
   }
 
  private:
