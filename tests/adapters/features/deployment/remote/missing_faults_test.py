@@ -30,7 +30,10 @@ class MissingFaults(OnHosts):
         self.expect_state(found)
 
     def test_a_preset_names_the_partitions_that_a_host_cannot_make(self):
-        self.on(3, 'for tool in nft iptables iptables-restore; do ! path=$(command -v $tool) || mount --bind /dev/null $path; done')
+        self.write('h3/as-user', 'exec unshare --map-user=1000 --map-group=1000 sh -c "$SSH_ORIGINAL_COMMAND"\n')
+        for n in HOSTS:
+            self.on(n, '/usr/sbin/sshd -f /root/sshd.conf -p 2223' + (' -o "ForceCommand sh /root/as-user"' if n == 3 else ''))
+        self.inventory(node='address = "10.77.0.{n}"\nport = 2223')
         self.expect(f'faultline run {ON_HOSTS} --nemesis partition', 64, 'node n3: ')
         result = json.loads(self.sh(f'faultline run {ON_HOSTS} --preset partition --episodes 0 --time-limit 4s --rate 50/s --seed 1 --json', 2))
         self.assertEqual([(goal['name'], 'node n3: ' in goal['reason']) for goal in result['tested'] if goal.get('missing')], [('partition', True)], result['tested'])
