@@ -124,7 +124,7 @@ def hunts_an_etcd_binary(bench):
     (project.root / 'Makefile').write_text(f'all:\n\tinstall -D {shutil.which("etcd")} bin/etcd-under-test\n')
     project.init(f'--ci github --binary bin/etcd-under-test --package {project.package}')
     assert project.play('github', '1m') == 0
-    assert 'bin/etcd-under-test' in (bench.folder / 'artefacts/night/index.html').read_text()
+    assert 'bin/etcd-under-test' in (bench.folder / 'artefacts/night/results.jsonl').read_text()
 
 
 def tests_a_running_cluster(bench):
