@@ -59,7 +59,9 @@ TestNames tests_of(const RuleViolation& violation) {
       return {"lone-write", "lost-at-commit", "minority", "old-acknowledgement", "replaced-write", "partitions"};
     case commit_of_its_term: return {"figure-8"};
     case append_matches: return {"stale-tail", "chain-of-leaders"};
-    case entries_stay: return {how, "late-append", "late-catch-up", "late-snapshot", "shorter-log", "older-log"};
+    case entries_stay:
+      // A leader that has committed alone, after two changes, acknowledges its successor's entries and keeps its own.
+      return {how, "late-append", "late-catch-up", "late-snapshot", "shorter-log", "older-log", "two-changes"};
     case one_entry: return {"", "stale-tail", "chain-of-leaders", "snapshot-install"};
     case leader_append_only: return {"", "chain-of-leaders", "snapshot-install"};
     case term_stays: break;

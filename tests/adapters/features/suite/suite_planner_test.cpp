@@ -113,6 +113,12 @@ TEST(SuiteRules, AMissingEntryFailsTheTestOfALateMessageOnlyIfNoOtherShowsIt) {
   }
 }
 
+TEST(SuiteRules, AnEntryThatIsLostOnlyAfterTwoChangesFailsTheirTest) {
+  FakeSuite suite{.names = {"two-changes"}, .breaking = {"two-changes"}, .violation = {.rule = "entries-stay"}};
+  EXPECT_EQ(suite.play(correct), 1);
+  EXPECT_EQ(suite.problems(), "two-changes");
+}
+
 TEST(SuiteRules, LogsThatDifferWithoutAFaultBlockTheOtherTests) {
   FakeSuite suite{.names = {"concurrent-writes", "figure-8"},
                   .breaking = {"concurrent-writes"},
