@@ -73,12 +73,12 @@ class Script {
   std::vector<Event> events_;
 };
 
-Value isolate_n1() {
+Value isolate_n1(const std::string& third = "n3") {
   return Value::map(
       {{"kind", "partition"},
-       {"nodes", Value::list({"n1", "n2", "n3"})},
+       {"nodes", Value::list({"n1", "n2", third})},
        {"grudge",
-        Value::map({{"n1", Value::list({"n2", "n3"})}, {"n2", Value::list({"n1"})}, {"n3", Value::list({"n1"})}})}});
+        Value::map({{"n1", Value::list({"n2", third})}, {"n2", Value::list({"n1"})}, {third, Value::list({"n1"})}})}});
 }
 
 Value on_nodes(const std::string& kind, std::vector<Value> nodes) {
@@ -507,13 +507,13 @@ Sample fractured_set() {
 }
 
 Sample outage() {
+  const std::string third = "ip-10-0-12-7.eu-west-1.compute.internal";
   Script s;
-  s.fault(1990, 5000, "partition", isolate_n1());
+  s.fault(1990, 5000, "partition", isolate_n1(third));
   for (int t = 0; t < 8000; t += 20) {
     const int took = t == 2000 ? 2100 : 3;
     s.operation(t, t + took, EventType::ok, 0, "write", "x", t, t, "n2");
-    s.operation(t + took + 1, t + took + 3, EventType::ok, 1, "read", "x", {}, t,
-                "ip-10-0-12-7.eu-west-1.compute.internal");
+    s.operation(t + took + 1, t + took + 3, EventType::ok, 1, "read", "x", {}, t, third);
     t += took / 20 * 20;
   }
   return judged("outage", s, "register", "partition");
