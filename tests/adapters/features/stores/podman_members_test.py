@@ -46,6 +46,11 @@ class PublishedPorts(SidecarClaims, WithOwnPodman):
     def expect_no_sidecar(self):
         self.eventually(lambda: 'faultline' not in self.sh('podman ps -a'), lambda: self.said)
 
+    def pass_events_through(self, command):
+        self.write('bin/podman', f'#!/bin/bash\n[ "$1" != events ] || exec > >({command})\nexec {shutil.which("podman")} "$@"\n')
+        (self.folder / 'bin/podman').chmod(0o755)
+        self.environment['PATH'] = f'{self.folder}/bin:{self.environment["PATH"]}'
+
     def test_the_faults_take_effect_and_an_application_loses_nothing(self):
         self.check_effect_and_no_loss()
 
@@ -57,6 +62,18 @@ class PublishedPorts(SidecarClaims, WithOwnPodman):
 
     def test_a_crash_is_a_finding_with_its_log(self):
         self.check_crash()
+
+    def test_a_crash_is_a_finding_though_its_event_is_late(self):
+        self.pass_events_through('while read -r status; do sleep 3; echo "$status"; done')
+        self.check_crash()
+
+    def test_an_exit_without_an_event_is_no_finding_and_no_pass(self):
+        self.pass_events_through('cat >/dev/null')
+        self.deploy()
+        run = self.amid_faults(seconds=30)
+        self.on_node(f'kill -QUIT {self.pid_of("etcd1")}')
+        self.expect_exit(run, 2, 'etcd1 ended for an unknown reason')
+        self.expect_no_sidecar()
 
     def test_an_orderly_restart_is_no_crash_and_no_pass(self):
         self.check_orderly_restart()
