@@ -106,6 +106,12 @@ void unknown_leader(Scenario& t) {
   t.await_catch_up(newcomer, first);
   const bool is_unknown = t.decisive(Fact::caught_up);
   const Node leader = is_unknown ? newcomer : third;
+  if (!is_unknown) {
+    // The old leader's vote is needed. If it stepped down too late, the newcomer could win and spoil the control.
+    t.isolate(first);
+    t.wait(3);
+    t.lose_held();
+  }
   t.elect(leader, {first, is_unknown ? third : newcomer});
   t.talk_all();
   t.await_catch_up(first, leader);
