@@ -25,6 +25,20 @@ int read_within(ssh_channel channel, char* into, std::uint32_t size, int stream,
   return bytes == SSH_AGAIN ? 0 : bytes;
 }
 
+// False if the command takes none of it for `limit`. If it has ended or the connection is broken, reading will show that.
+bool write_input(ssh_channel channel, std::string_view input, Duration limit) {
+  for (auto until = Clock::now() + limit; !input.empty() && ssh_channel_is_open(channel) != 0;) {
+    if (Clock::now() >= until) return false;
+    const auto size = static_cast<std::uint32_t>(std::min<std::size_t>(input.size(), 1 << 16));
+    const int written = ssh_channel_write(channel, input.data(), size);
+    if (written == SSH_ERROR) break;
+    if (written <= 0) continue;  // The session's timeout has passed.
+    input.remove_prefix(static_cast<std::size_t>(written));
+    until = Clock::now() + limit;
+  }
+  return true;
+}
+
 // -1: there is none yet.
 int exit_status_of(ssh_channel channel) {
 #if LIBSSH_VERSION_INT >= SSH_VERSION_INT(0, 11, 0)
@@ -123,11 +137,8 @@ Result<CommandResult> Session::run(const std::string& command, Duration limit, s
   auto started = impl_->start(command);
   if (!started) return started.error();
   ssh_channel channel = started.value().get();
-  for (int n = 0; !input.empty(); input.remove_prefix(static_cast<std::size_t>(n))) {
-    n = ssh_channel_write(channel, input.data(),
-                          static_cast<std::uint32_t>(std::min<std::size_t>(input.size(), 1 << 16)));
-    if (n <= 0) break;
-  }
+  if (!write_input(channel, input, limit))
+    return Error::environment(impl_->address.to_string() + ": a command took no input for " + to_text(limit));
   ssh_channel_send_eof(channel);
   CommandResult result;
   const auto until = Clock::now() + limit;

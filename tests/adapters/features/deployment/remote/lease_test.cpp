@@ -88,6 +88,23 @@ TEST(RemoteLink, CommandsSayTheirStatusAndGetTheirInput) {
   EXPECT_EQ(session.value()->run("cat", std::chrono::seconds(20), bytes).value().output, bytes);
 }
 
+TEST(RemoteLink, ACommandThatIsSlowToReadGetsAllOfItsInput) {
+  FL_SKIP_UNLESS(test::can_host_nodes());
+  Nodes nodes({"n1"});
+  ssh::Address address = nodes.parsed().nodes.front().ssh;
+  address.connect_limit = std::chrono::seconds(2);  // A write then waits for 6 s.
+  auto session = ssh::Session::connect(address);
+  ASSERT_TRUE(is_ok(session));
+  const std::string bytes(8000000, 'x');  // more than the channel's window
+  const auto done = session.value()->run("sleep 14; wc -c", std::chrono::seconds(60), bytes);
+  ASSERT_TRUE(is_ok(done));
+  EXPECT_EQ(done.value().output, "8000000\n");
+  const auto stuck = session.value()->run("sleep 30", std::chrono::seconds(1), bytes);
+  ASSERT_FALSE(stuck.ok());
+  EXPECT_NE(stuck.error().message.find("took no input for 1 s"), std::string::npos) << stuck.error().message;
+  EXPECT_EQ(session.value()->run("exit 7", std::chrono::seconds(60), bytes).value().status, 7);
+}
+
 TEST(RemoteLink, AnUploadThatIsNotWhatItsNameSaysIsReplaced) {
   FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes({"n1"});
