@@ -22,6 +22,7 @@ struct NodeView {
   std::optional<NodeStatus> status = {};  // the last sample of that process
   Instant sampled = {};                   // the status is not older than this
   std::optional<DiskActivity> disk = {};  // only of a supervised disk
+  bool is_joining = false;                // a new member that has not been seen ready, so its exit is no finding
 };
 
 }  // namespace faultline

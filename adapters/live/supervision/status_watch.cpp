@@ -155,6 +155,11 @@ void StatusWatch::set_running(std::size_t node, bool is_running) {
   nodes_[node].is_running = is_running;
 }
 
+void StatusWatch::set_joining(std::size_t node, bool is_joining) {
+  const std::lock_guard lock(mutex_);
+  nodes_[node].is_joining = is_joining;
+}
+
 void StatusWatch::excuse(std::size_t node, std::string why) {
   const std::lock_guard lock(mutex_);
   nodes_[node].excuse = std::move(why);
@@ -178,6 +183,7 @@ std::vector<NodeName> StatusWatch::leaders() const {
 
 NodeView StatusWatch::view_of(const Node& node) const {
   NodeView view{.name = node.place.name, .is_up = node.is_running, .status = node.answer, .sampled = node.asked};
+  view.is_joining = node.is_joining;
   if (!probe_.ask || (reads_logs() && !node.answer && node.logged)) {
     // What a log says holds until it says something else. Only a waiting message cannot bear the delay of reading it.
     view.status = node.logged;

@@ -35,6 +35,8 @@ class StatusWatch {
   void restart(std::size_t node, bool is_wiped);
   // Only a node that runs is asked: the address of one that is down may be another's.
   void set_running(std::size_t node, bool is_running);
+  // See NodeView::is_joining.
+  void set_joining(std::size_t node, bool is_joining);
   // Until its next start, its disk need not keep what it is given.
   void excuse(std::size_t node, std::string why);
   void read_line(std::size_t node, std::string_view line);
@@ -61,7 +63,7 @@ class StatusWatch {
   struct Node {
     NodePlace place;
     std::int64_t start = 0, wipes = 0;
-    bool is_running = false;
+    bool is_running = false, is_joining = false;
     std::string excuse = {};
     std::optional<NodeStatus> logged = {};  // the last in its log, since its start
     std::optional<SystemEvent> last = {};   // sample, since its start

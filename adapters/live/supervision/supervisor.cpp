@@ -111,6 +111,8 @@ void Supervisor::look_after(std::size_t node) {
   }
 }
 
+bool Supervisor::is_joining(std::size_t node) const { return !nodes_[node].has_joined && cluster_.places[node].joins; }
+
 bool Supervisor::is_dumping(std::size_t node) const {
   return nodes_[node].cores && cluster_.nodes[node].state() != State::down &&
          is_dumping_core(cluster_.nodes[node].pid());
@@ -154,6 +156,7 @@ std::vector<NodeName> Supervisor::known_leaders() const {
 }
 
 void Supervisor::tell_status_watch(std::size_t node) {
+  status_->set_joining(node, is_joining(node));
   status_->set_running(node, cluster_.nodes[node].state() != State::down);
   std::string excuse = excuse_of(node);
   // An earlier process may have reported a term that it then failed to store.
@@ -234,8 +237,7 @@ void Supervisor::record_exit(std::size_t node) {
                                           .while_starting = !watched.is_ready});
   std::string excuse = excuse_for(node, end, words, exit.stack);
   // Whether a new member can reach its peers depends on the faults, and many systems exit if it cannot.
-  const bool is_joining = !watched.has_joined && cluster_.places[node].joins;
-  if (excuse.empty() && !is_fatal && is_joining && !is_memory_error(end, words, exit.stack))
+  if (excuse.empty() && !is_fatal && is_joining(node) && !is_memory_error(end, words, exit.stack))
     excuse = "it had not joined yet";
   const bool is_unexplained = excuse.empty() || cluster_.is_forming;
   auto cause = is_unexplained && excuse_of(node).empty() ? harness_cause(node, words) : std::nullopt;

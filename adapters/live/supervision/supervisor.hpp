@@ -158,6 +158,7 @@ class Supervisor {
                                        const std::vector<std::string>& stack = {}) const;
   [[nodiscard]] std::optional<Error> harness_cause(std::size_t node, const LogExcerpt& words);
   bool is_short_of_memory();
+  [[nodiscard]] bool is_joining(std::size_t node) const;
   [[nodiscard]] bool is_dumping(std::size_t node) const;
 
   [[nodiscard]] std::vector<NodeName> node_names() const;

@@ -257,6 +257,10 @@ Nodes Stage::voters() const {
 
 bool Stage::is_down(const NodeName& node) const { return parts_.views.contains(node) && !parts_.views.at(node).is_up; }
 
+bool Stage::is_joining(const NodeName& node) const {
+  return parts_.views.contains(node) && parts_.views.at(node).is_joining;
+}
+
 void Stage::connect(const Nodes& group) {
   for (const NodeName& from : group) {
     for (const NodeName& to : group) filter_.set_link({from, to}, Fate::pass);

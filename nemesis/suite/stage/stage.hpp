@@ -178,6 +178,8 @@ class Stage {
   [[nodiscard]] Nodes voters() const;
   [[nodiscard]] StepChange as_leader(const NodeName& node) const { return {Changed::leader, {node}, term(node)}; }
   [[nodiscard]] bool is_down(const NodeName& node) const;
+  // See NodeView::is_joining.
+  [[nodiscard]] bool is_joining(const NodeName& node) const;
   // Opens the links within the group.
   void connect(const Nodes& group);
   void connect_only(const Nodes& group);

@@ -134,6 +134,11 @@ Node Scenario::begin_join(const Node& leader, std::optional<int> messages) {
 
 bool Scenario::disturb_join(const Node& leader) {
   if (!decisive(Fact::join_disturbed)) return false;
+  // Its exit counts only once it has been seen ready. Many systems are not ready before they have joined.
+  constexpr Duration time_to_see_readiness = std::chrono::milliseconds(500);
+  add([=](Stage& stage) {
+    stage.await([&stage] { return !stage.is_joining(stage.setting().spare); }, time_to_see_readiness);
+  });
   add([=](Stage& stage) {
     const bool is_behind = stage.sees_positions() && stage.commit(stage.setting().spare) < stage.commit(*leader);
     if (is_behind || !stage.nemesis().is_settled(stage.state().joining)) stage.see(Fact::join_disturbed);
