@@ -43,6 +43,18 @@ TEST(EtcdKnownBugs, AGapInTheLogMatchesTheSnapshotRaceOnlyFromTheReleaseThatHasI
   EXPECT_EQ(with_known_bug({gap.cause, gap.sentence, others}, "3.7.4"), gap.sentence);
 }
 
+TEST(EtcdKnownBugs, APanicInTheBackendMatchesOnlyAfterAFailedDefragmentation) {
+  const std::string lines[] = {"failed to defragment the storage backend (write db.tmp.1: input/output error)"};
+  const live::Symptom panic{
+      "panic: runtime error: invalid memory address or nil pointer dereference in bbolt.(*Tx).Bucket", "n1 crashed.",
+      lines};
+  for (const char* versions : {"3.4.23", "3.5.16"})
+    EXPECT_TRUE(with_known_bug(panic, versions).starts_with("Matches etcd issue #18810")) << versions;
+  for (const char* versions : {"3.4.35", "3.5.17", "3.6.0"}) EXPECT_EQ(with_known_bug(panic, versions), panic.sentence);
+  EXPECT_EQ(with_known_bug({panic.cause, panic.sentence}, "3.4.23"), panic.sentence);
+  EXPECT_EQ(with_known_bug({"panic: another one", panic.sentence, lines}, "3.4.23"), panic.sentence);
+}
+
 TEST(EtcdKnownBugs, AnotherSymptomOfTheSameClassMatchesNone) {
   const std::string lines[] = {"failed to find database snapshot file"};
   const live::Symptom after_power_loss{
