@@ -78,6 +78,10 @@ class PublishedPorts(SidecarClaims, WithOwnPodman):
     def test_an_orderly_restart_is_no_crash_and_no_pass(self):
         self.check_orderly_restart()
 
+    def test_an_orderly_restart_is_named_though_its_event_is_late(self):
+        self.pass_events_through('while read -r status; do sleep 3; echo "$status"; done')
+        self.check_orderly_restart()
+
     def test_the_faults_end_when_a_member_of_the_majority_is_paused(self):
         self.deploy()
         run = self.amid_faults()

@@ -22,11 +22,17 @@ void MajorityWatch::rely_on(const std::vector<NodeName>& members) {
   last_seen_.clear();
   for (const NodeName& member : members) last_seen_[member] = steady_now();
   why_lifted_.reset();
+  silent_.reset();
 }
 
 std::optional<std::string> MajorityWatch::why_lifted() const {
   const std::scoped_lock lock(mutex_);
   return why_lifted_;
+}
+
+bool MajorityWatch::awaits_reply() const {
+  const std::scoped_lock lock(mutex_);
+  return silent_.has_value();
 }
 
 void MajorityWatch::look_at(RemoteNode& node) {
@@ -38,6 +44,11 @@ void MajorityWatch::look_at(RemoteNode& node) {
 void MajorityWatch::note_reply(const NodeName& member, const Result<Json>& state) {
   constexpr Duration longest_silence = std::chrono::seconds(2);
   const std::scoped_lock lock(mutex_);
+  if (silent_ == member) {
+    // A container runtime may take seconds to tell how a member has ended.
+    if (const auto trouble = state ? trouble_in_state(member, state.value()) : std::nullopt) why_lifted_ = trouble;
+    silent_.reset();
+  }
   if (why_lifted_) return;
   if (!state) {
     why_lifted_ = fmt::format("the host of {} was lost", member);
@@ -46,8 +57,9 @@ void MajorityWatch::note_reply(const NodeName& member, const Result<Json>& state
     why_lifted_ = trouble_in_state(member, state.value());
   }
   for (const auto& [other, seen] : last_seen_) {
-    if (!why_lifted_ && steady_now() - seen > longest_silence)
-      why_lifted_ = fmt::format("the host of {} did not answer for {}", other, to_text(longest_silence));
+    if (why_lifted_ || steady_now() - seen <= longest_silence) continue;
+    why_lifted_ = fmt::format("the host of {} did not answer for {}", other, to_text(longest_silence));
+    silent_ = other;
   }
 }
 

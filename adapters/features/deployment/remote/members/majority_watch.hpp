@@ -19,14 +19,16 @@ class MajorityWatch {
   // See MemberHosts.
   void rely_on(const std::vector<NodeName>& members);
   [[nodiscard]] std::optional<std::string> why_lifted() const;
+  [[nodiscard]] bool awaits_reply() const;
 
  private:
   void look_at(RemoteNode& node);
   void note_reply(const NodeName& member, const Result<Json>& state);
 
-  mutable std::mutex mutex_;               // guards the next two
+  mutable std::mutex mutex_;               // guards the next three
   std::map<NodeName, Instant> last_seen_;  // of the members that it relies on
   std::optional<std::string> why_lifted_;
+  std::optional<NodeName> silent_;  // the member whose missing reply has lifted the faults
   std::vector<std::jthread> threads_;
 };
 

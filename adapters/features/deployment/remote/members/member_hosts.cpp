@@ -152,6 +152,7 @@ class ReachedHosts final : public MemberHosts {
 
   void rely_on(const std::vector<NodeName>& members) override { watch_->rely_on(members); }
   [[nodiscard]] std::optional<std::string> why_lifted() const override { return watch_->why_lifted(); }
+  [[nodiscard]] bool awaits_reply() const override { return watch_->awaits_reply(); }
   [[nodiscard]] std::optional<Error> lost() const override { return cluster_->lost(); }
 
   Result<void> check_members() override {

@@ -32,7 +32,9 @@ bool Injector::has_majority_served() const {
 
 // The agents do not see a member that fails in another way than by ending, but its clients do.
 std::optional<std::string> Injector::reason_to_heal() {
-  if (auto lifted = hosts_.why_lifted()) return lifted;
+  auto lifted = hosts_.why_lifted();
+  was_lifted_ = lifted.has_value();
+  if (was_lifted_) return lifted;
   for (const NodeName& member : untouched_) {
     was_refused_ = settling_.refuses_connections(member);
     if (was_refused_) return member + " refused connections";
@@ -132,9 +134,9 @@ Result<void> Injector::play(const FaultRound& round) {
   if (is_awaiting_majority_) outcome = await_majority(round);
   is_awaiting_majority_ = false;
   heal_up_to(Duration::max());
-  // A member that shuts down refuses its clients for some seconds before its exit shows why.
-  if (was_refused_ &&
-      settling_.wait_until([this] { return hosts_.why_lifted().has_value(); }, std::chrono::seconds(15)))
+  // A member that shuts down refuses its clients, or its host is silent, for some seconds before its exit shows why.
+  const auto is_explained = [this] { return hosts_.why_lifted() && !hosts_.awaits_reply(); };
+  if ((was_refused_ || was_lifted_) && settling_.wait_until(is_explained, std::chrono::seconds(15)))
     why_ended_early_ = hosts_.why_lifted();
   if (!outcome || !why_ended_early_) return outcome;
   return Error::environment(*why_ended_early_ + " during a fault, which was then healed at once");

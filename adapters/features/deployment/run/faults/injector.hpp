@@ -57,7 +57,7 @@ class Injector {
   bool is_awaiting_majority_ = false;
   Stopwatch since_allowed_;
   Nodes untouched_;
-  bool expects_writes_ = false, was_refused_ = false;
+  bool expects_writes_ = false, was_refused_ = false, was_lifted_ = false;
   Stopwatch since_last_step_;
   std::optional<std::string> why_ended_early_;
 };

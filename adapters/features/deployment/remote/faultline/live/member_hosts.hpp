@@ -54,6 +54,9 @@ class MemberHosts {
   virtual void rely_on(const std::vector<NodeName>& members) = 0;
   // Why that has happened since rely_on(), if it has.
   [[nodiscard]] virtual std::optional<std::string> why_lifted() const = 0;
+  // Whether that was a host's silence, which still lasts. If its reply shows that the member has failed, why_lifted()
+  // says that instead.
+  [[nodiscard]] virtual bool awaits_reply() const { return false; }
   // Names a member that is down or frozen. REQUIRES: no fault is in force.
   virtual Result<void> check_members() = 0;
   // The members' crashes and fatal log lines; see Target::take_events().
