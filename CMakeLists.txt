@@ -1,7 +1,7 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 # Clang compiles unoptimised code in less than half of GCC's time. CXX or CMAKE_CXX_COMPILER names another compiler.
 if(CMAKE_BUILD_TYPE STREQUAL "Quick" AND NOT DEFINED ENV{CXX})
-  find_program(CMAKE_CXX_COMPILER NAMES clang++-19 c++)
+  find_program(CMAKE_CXX_COMPILER NAMES clang++-22 c++)
 endif()
 project(faultline VERSION 0.8.0 LANGUAGES CXX
         DESCRIPTION "Fault tests for distributed systems, with verdicts that can be checked")

@@ -6,7 +6,7 @@
 #   Dev       is optimised just enough to run every test under sanitizers
 #
 # Quick and Dev are for the launcher and for developers. Any other build is a user's or a packager's, whose own flags prevail.
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
@@ -45,7 +45,7 @@ endif()
 add_compile_options(-fPIC -pipe $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1000000>)
 
 # Unoptimised, GCC spends its time on small functions of the standard library, and on marking where each variable's life ends.
-if(CMAKE_BUILD_TYPE MATCHES "^(Debug|Quick)$" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 12)
+if(CMAKE_BUILD_TYPE MATCHES "^(Debug|Quick)$" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-ffold-simple-inlines -fno-lifetime-dse -fstack-reuse=none)
 endif()
 
@@ -59,7 +59,7 @@ add_library(faultline_flags INTERFACE)
 # takes time, and a new compiler has new ones. The quick build with its pinned compiler always does, so that the tests can use what the
 # launcher has compiled.
 if((FAULTLINE_TESTS AND FAULTLINE_IS_DEVELOPMENT_BUILD) OR FAULTLINE_BENCH
-   OR (CMAKE_BUILD_TYPE STREQUAL "Quick" AND CMAKE_CXX_COMPILER MATCHES "clang\\+\\+-19$"))
+   OR (CMAKE_BUILD_TYPE STREQUAL "Quick" AND CMAKE_CXX_COMPILER MATCHES "clang\\+\\+-22$"))
   file(STRINGS "${CMAKE_CURRENT_LIST_DIR}/warnings" warnings REGEX "^(all|${CMAKE_CXX_COMPILER_ID}) ")
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${CMAKE_CURRENT_LIST_DIR}/warnings")
   string(REGEX MATCHALL "-W[^ ;]+" warnings "${warnings}")
@@ -93,7 +93,7 @@ include(FaultlineCache)
 include(FaultlineStaleHeaders)
 include(FaultlineBatch)
 
-set(FAULTLINE_HEADERS_standard <algorithm> <array> <atomic> <charconv> <chrono> <cmath> <deque> <functional> <map> <memory> <optional>
+set(FAULTLINE_HEADERS_standard <algorithm> <array> <atomic> <charconv> <chrono> <cmath> <deque> <expected> <functional> <map> <memory> <optional>
     <set> <span> <string> <unordered_map> <variant> <vector> <fmt/format.h>)
 set(FAULTLINE_HEADERS_system ${FAULTLINE_HEADERS_standard} <filesystem> <fstream> <mutex> <thread> <nlohmann/json.hpp>)
 set(FAULTLINE_HEADERS_tests ${FAULTLINE_HEADERS_standard} <filesystem> <fstream> <mutex> <thread> <gtest/gtest.h>)
@@ -126,10 +126,6 @@ function(faultline_optimise target level headers)
     endif()
   elseif(FAULTLINE_SANITIZE AND headers STREQUAL "tests" AND NOT FAULTLINE_SANITIZE STREQUAL "thorough")
     list(APPEND option -fno-sanitize=all)
-  endif()
-  # GCC 12 takes the library's assertions for overflows of memcpy, unless the code is sanitized.
-  if(headers STREQUAL "tests" OR CMAKE_BUILD_TYPE STREQUAL "Quick")
-    list(APPEND option $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overflow>)
   endif()
   target_compile_options(${target} PRIVATE ${option})
   # A user's own compiler cache may not handle precompiled headers.

@@ -7,7 +7,9 @@
 #include <faultline/assert.hpp>
 
 #include <cstdint>
+#include <expected>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -35,54 +37,35 @@ struct Error {
   [[nodiscard]] std::string to_string() const { return remedy.empty() ? message : message + "\n  " + remedy; }
 };
 
+// Unlike a bare std::expected, it converts from an Error, and it checks each access in every build.
 template <class T>
 class [[nodiscard]] Result {
- public:
-  Result(T value) : state_(std::in_place_index<0>, std::move(value)) {}      // NOLINT: implicit by design
-  Result(Error error) : state_(std::in_place_index<1>, std::move(error)) {}  // NOLINT: implicit by design
+  using Stored = std::conditional_t<std::is_void_v<T>, std::monostate, T>;
 
-  [[nodiscard]] bool ok() const { return state_.index() == 0; }
+ public:
+  Result()
+    requires std::is_void_v<T>
+  = default;
+  Result(Stored value) : state_(std::in_place, std::move(value)) {}  // NOLINT: implicit by design
+  Result(Error error) : state_(std::unexpect, std::move(error)) {}   // NOLINT: implicit by design
+
+  [[nodiscard]] bool ok() const { return state_.has_value(); }
   explicit operator bool() const { return ok(); }
 
   // REQUIRES: ok().
-  [[nodiscard]] T& value() & {
-    FL_ASSERT(ok());
-    return std::get<0>(state_);
-  }
-  [[nodiscard]] const T& value() const& {
-    FL_ASSERT(ok());
-    return std::get<0>(state_);
-  }
-  [[nodiscard]] T&& value() && {
-    FL_ASSERT(ok());
-    return std::get<0>(std::move(state_));
+  template <class Self>
+  [[nodiscard]] auto&& value(this Self&& self) {
+    FL_ASSERT(self.ok());
+    return *std::forward<Self>(self).state_;
   }
   // REQUIRES: !ok().
   [[nodiscard]] const Error& error() const {
     FL_ASSERT(!ok());
-    return std::get<1>(state_);
+    return state_.error();
   }
 
  private:
-  std::variant<T, Error> state_;
-};
-
-template <>
-class [[nodiscard]] Result<void> {
- public:
-  Result() = default;
-  Result(Error error) : error_(std::move(error)), failed_(true) {}  // NOLINT: implicit by design
-
-  [[nodiscard]] bool ok() const { return !failed_; }
-  explicit operator bool() const { return ok(); }
-  [[nodiscard]] const Error& error() const {
-    FL_ASSERT(failed_);
-    return error_;
-  }
-
- private:
-  Error error_;
-  bool failed_ = false;
+  std::expected<Stored, Error> state_;
 };
 
 }  // namespace faultline
