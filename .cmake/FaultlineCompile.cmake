@@ -89,6 +89,7 @@ if(FAULTLINE_MOLD AND FAULTLINE_IS_DEVELOPMENT_BUILD)
   add_link_options(-fuse-ld=mold)
 endif()
 
+include(FaultlineToolchain)
 include(FaultlineCache)
 include(FaultlineStaleHeaders)
 include(FaultlineBatch)

@@ -21,16 +21,10 @@ jobs:
         run: |
           apt-get update && apt-get install -y --no-install-recommends git ca-certificates curl
           git config --system --add safe.directory '*'
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
-      # Debian's Go is too old for the guide's store, for the suite's witnesses and for etcd.
-      - uses: actions/setup-go@v6
-        with:
-          go-version: "1.26"
-          cache: false
-      # So is its Rust for openraft.
-      - uses: dtolnay/rust-toolchain@stable
+      - uses: ./.github/actions/toolchain
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
@@ -42,7 +36,7 @@ jobs:
           CI: "true"
           FAULTLINE_EXHAUSTIVE: "1"
           FAULTLINE_TOOLCHAINS: "1"
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: results

@@ -24,9 +24,10 @@ jobs:
         run: |
           apt-get update && apt-get install -y --no-install-recommends git ca-certificates
           git config --system --add safe.directory '*'
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
+      - uses: ./.github/actions/toolchain
       - if: matrix.part == 'stand-ins'
         uses: mamba-org/setup-micromamba@v2
         with:
@@ -34,7 +35,7 @@ jobs:
           init-shell: none
       - run: tests/extended ${{ matrix.part }}
       - if: matrix.part == 'benchmarks'
-        uses: actions/upload-artifact@v6
+        uses: actions/upload-artifact@v7
         with:
           name: benchmarks
           path: docs/results/benchmarks.md
@@ -46,8 +47,9 @@ jobs:
       options: --privileged --init --volume /dev:/dev
     steps:
       # With libboost-dev there, .ci/install takes none of the older versions that it prefers.
-      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates libboost-dev
-      - uses: actions/checkout@v6
+      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates g++ libboost-dev
+      - uses: actions/checkout@v7
+      - uses: ./.github/actions/toolchain
       - run: .ci/install test
       - run: CXX=g++ cmake -B build/newest -G Ninja -DCMAKE_BUILD_TYPE=Quick -DFAULTLINE_TESTS=ON
       - run: cmake --build build/newest --parallel "$(.ci/jobs)"

@@ -21,7 +21,8 @@ jobs:
     runs-on: ${{ matrix.machine }}
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
+      - uses: ./.github/actions/toolchain
       - run: ./faultline run --nemesis partition,clock-skew
       - name: Find the stale reads
         if: ${{ !cancelled() }}
@@ -31,7 +32,7 @@ jobs:
           test "$code" = 1
       - if: ${{ !cancelled() }}
         run: ./tests/run
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: native-${{ matrix.machine }}

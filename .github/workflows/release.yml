@@ -27,7 +27,7 @@ jobs:
     steps:
       - name: Install git, so that the programs know their commit
         run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
       - run: adapters/cli/package/release dist ${{ matrix.parts }}
       - if: matrix.parts != 'arm64'
         run: tests/install/released dist
@@ -38,7 +38,7 @@ jobs:
         run: |
           tar -xzf dist/faultline-linux-arm64.tar.gz -C "$RUNNER_TEMP" faultline/bin/faultline-agent-amd64
           "$RUNNER_TEMP/faultline/bin/faultline-agent-amd64" checksum LICENSE
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         with:
           name: archive-${{ matrix.parts }}
           path: dist
@@ -49,7 +49,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v7
+      - uses: actions/download-artifact@v8
         with:
           pattern: archive-*
           path: archives

@@ -36,15 +36,11 @@ jobs:
         run: |
           apt-get update && apt-get install -y --no-install-recommends git ca-certificates zstd
           git config --system --add safe.directory '*'
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
-      # Debian's Go is too old for the guide's store, for the suite's witnesses and for etcd.
-      - uses: actions/setup-go@v6
-        with:
-          go-version: "1.26"
-          cache: false
-      - uses: actions/cache@v5
+      - uses: ./.github/actions/toolchain
+      - uses: actions/cache@v6
         with:
           path: /tmp/ccache
           key: ccache-${{ matrix.compiler }}-${{ github.sha }}

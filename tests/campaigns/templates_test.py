@@ -257,9 +257,8 @@ def release(bench):
     assert 'git' in archive['steps'][0]['run'].split() and archive['steps'][1]['uses'].startswith('actions/checkout')
     awaited = {workflow['jobs'][job]['uses'] for job in archive['needs']}
     assert awaited == {'./.github/workflows/tests.yml', './.github/workflows/all-tests.yml'}
-    # Earlier versions of these actions run on Node.js 20, which GitHub has retired.
-    oldest = {'cache': 5, 'checkout': 5, 'setup-go': 6, 'upload-artifact': 6, 'download-artifact': 7}
-    for file in [*bench.source.glob('.github/workflows/*.yml'), *bench.template('').glob('*.yml')]:
+    oldest = {'cache': 6, 'checkout': 7, 'setup-go': 7, 'setup-java': 5, 'setup-node': 6, 'upload-artifact': 7, 'download-artifact': 8}
+    for file in [*bench.source.glob('.github/**/*.yml'), *bench.template('').glob('*.yml')]:
         for name, version in re.findall(r'uses: actions/(\S+)@v(\d+)', file.read_text()):
             assert int(version) >= oldest[name.partition('/')[0]], (file, name)
 

@@ -6,7 +6,7 @@ if(NOT FAULTLINE_SANITIZE STREQUAL "thorough")
 endif()
 
 include(ExternalProject)
-find_program(FAULTLINE_CLANG NAMES clang++-14 clang++ REQUIRED)
+find_program(FAULTLINE_CLANG clang++-22 REQUIRED)
 ExternalProject_Add(faultline_fuzz_targets
   SOURCE_DIR ${CMAKE_CURRENT_SOURCE_DIR}/targets
   PREFIX ${CMAKE_BINARY_DIR}/fuzz

@@ -58,7 +58,7 @@ TEST_F(JournalTest, FlushesOnceASecondHasPassedAndOnDemand) {
 
 TEST_F(JournalTest, FlushesWhatIsLeftWhenItEnds) {
   {
-    Journal journal = std::move(Journal::open(path())).value();
+    Journal journal = Journal::open(path()).value();
     ASSERT_TRUE(journal.append(invoke(0), at(0)).ok());
   }
   EXPECT_EQ(content(), native_line(0, invoke(0)));
@@ -78,7 +78,7 @@ TEST_F(JournalTest, RefusesAFileThatHoldsSomethingAndAFolderThatIsMissing) {
 // Runs in a child, since the limit on file sizes is the process's. Exit code 0: all as claimed.
 int write_beyond_the_limit(const std::string& path) {
   ::signal(SIGXFSZ, SIG_IGN);
-  Journal journal = std::move(Journal::open(path)).value();
+  Journal journal = Journal::open(path).value();
   const Event event{.process = 0, .f = "write", .value = Value(std::string(1000, 'v'))};
   const Instant now{};
   if (!journal.append(event, now).ok() || !journal.flush(now).ok()) return 1;
@@ -110,7 +110,7 @@ TEST_F(JournalTest, AFullDiskLeavesNoHalfLineAndLosesNothing) {
 
 TEST_F(JournalTest, ARunKilledAtAnyByteLeavesAReadableHistory) {
   {
-    Journal journal = std::move(Journal::open(path())).value();
+    Journal journal = Journal::open(path()).value();
     for (Process p = 0; p < 5; ++p) ASSERT_TRUE(journal.append(invoke(p), at(0)).ok());
   }
   const std::string whole = content();

@@ -8,13 +8,13 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 mkdir -p "$scratch"/{history,checker,workloads,nemesis,reports,adapters,.cmake,.ci}
 cp "$root/faultline" "$scratch/"
-cp "$root"/.ci/{install,jobs,packages} "$scratch/.ci/"
-grep -E '^(run (build-essential|cmake|ninja-build|git)$|quick )' "$root/.ci/packages" >"$scratch/.ci/packages"
+cp "$root"/.ci/{install,jobs,packages,toolchain} "$scratch/.ci/"
+grep -E '^(run (build-essential|ninja-build|git)$|quick )' "$root/.ci/packages" >"$scratch/.ci/packages"
 cp "$root/CMakePresets.json" "$scratch/"
 cat >"$scratch/CMakeLists.txt" <<'END'
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(tiny LANGUAGES CXX)
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 include_directories(.)
 add_library(launcher adapters/platform/launcher.cpp)
 link_libraries(launcher)

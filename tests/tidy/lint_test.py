@@ -20,7 +20,7 @@ class Lint(unittest.TestCase):
         self.write('history/a.cpp', '#include "a.hpp"\n')
         self.write('history/a.hpp', HALF)
         batch = self.write('build/quick/batches/history.cxx', '#include "history/a.cpp"\n')
-        self.write('build/quick/compile_commands.json', json.dumps([{'file': str(batch), 'command': 'c++ -std=c++20'}]))
+        self.write('build/quick/compile_commands.json', json.dumps([{'file': str(batch), 'command': 'c++ -std=c++23'}]))
         self.write('tests/fine.sh', '#!/bin/sh\necho fine\n')
         for name in ('tests/lint', 'tests/tiers/units.py', '.clang-tidy', '.cmake/warnings'):
             shutil.copy(ROOT / name, self.write(name, ''))
@@ -76,7 +76,7 @@ class Lint(unittest.TestCase):
         shutil.copytree(first, self.root)
         database = 'build/quick/compile_commands.json'
         self.write(database, (first / database).read_text().replace(str(first), str(self.root)))
-        self.write('bin/clang-tidy-19', f'#!/bin/sh\n[ "$1" = --version ] && {shutil.which("clang-tidy-19")} "$1"\n').chmod(0o755)
+        self.write('bin/clang-tidy-22', f'#!/bin/sh\n[ "$1" = --version ] && {shutil.which("clang-tidy-22")} "$1"\n').chmod(0o755)
         with mock.patch.dict(os.environ, PATH=f'{self.root}/bin:{os.environ["PATH"]}'):
             self.assertEqual(self.lint('cpp').returncode, 0)
             self.write('history/a.hpp', 'int two();\n')

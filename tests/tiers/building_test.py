@@ -6,7 +6,7 @@ from as_a_user import ROOT, AsAUser
 from units import read_units
 
 PROJECT = '''
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(tiny CXX)
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/.cmake)
 include(FaultlineRoom)
@@ -53,7 +53,7 @@ class Building(AsAUser):
         self.assertEqual(self.sh(f'cd far*/second; {build}'), 'two\n')
 
     def test_a_second_clone_compiles_only_its_changes_with_clang(self):
-        self.expect_a_second_clone_to_reuse_the_first('clang++-19')
+        self.expect_a_second_clone_to_reuse_the_first('clang++-22')
 
     def test_a_second_clone_compiles_only_its_changes_with_gcc(self):
         self.expect_a_second_clone_to_reuse_the_first('g++')
@@ -65,7 +65,7 @@ class Building(AsAUser):
             self.write(f'{name}/a.cpp', f'#include "level.hpp"\nvoid {name}() {{ std::printf("{name} %d %d ", LEVEL, level<int>()); }}\n')
         self.write('main.cpp', '#include "level.hpp"\nvoid hot();\nvoid glue();\nint main() { level<int>(); hot(); glue(); }\n')
         self.sh(f'cp -r {ROOT}/.cmake {ROOT}/CMakePresets.json .')
-        for compiler in ('clang++-19', 'g++'):
+        for compiler in ('clang++-22', 'g++'):
             with self.subTest(compiler):
                 self.assertNotIn('-fast', self.sh(f'rm -rf build; CXX={compiler} cmake --preset quick >&2; ninja -C build/quick'))
                 self.assertNotIn('glue', self.sh('ninja -C build/quick say-fast'))

@@ -31,7 +31,7 @@ runs:
         echo "key=faultline-$ID-$VERSION_ID-$(uname -m)-${BASH_REMATCH[1]}" >>"$GITHUB_OUTPUT"
     - id: cache
       if: steps.source.outputs.key != ''
-      uses: actions/cache/restore@v5
+      uses: actions/cache/restore@v6
       with: {path: "${{ runner.temp }}/faultline-built.deb", key: "${{ steps.source.outputs.key }}"}
     - if: steps.source.outputs.key != '' && steps.cache.outputs.cache-hit != 'true'
       shell: bash
@@ -47,7 +47,7 @@ runs:
         rm -rf "$source"
     # actions/cache itself would save only if the job passes, so every night with a finding would build again.
     - if: steps.source.outputs.key != '' && steps.cache.outputs.cache-hit != 'true'
-      uses: actions/cache/save@v5
+      uses: actions/cache/save@v6
       with: {path: "${{ runner.temp }}/faultline-built.deb", key: "${{ steps.source.outputs.key }}"}
     - shell: bash
       env: {PACKAGE: "${{ inputs.package }}", GH_TOKEN: "${{ inputs.token }}"}
@@ -137,7 +137,7 @@ runs:
       run: |
         sudo -n chown -fhR "$(id -u)" "$OUT" 2>/dev/null || true
         faultline-nights trim "$OUT" "$MEGABYTES" || true
-    - uses: actions/upload-artifact@v6
+    - uses: actions/upload-artifact@v7
       if: always()
       with:
         name: ${{ inputs.artifact }}

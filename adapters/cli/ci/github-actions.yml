@@ -34,7 +34,7 @@ jobs:
       group: faultline-suite-${{ github.ref }}
       cancel-in-progress: true
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
       - run: sh -ec "$BUILD"
       - uses: ./.github/actions/faultline
         with:
@@ -53,7 +53,7 @@ jobs:
     timeout-minutes: 50
     concurrency: faultline-suite-baseline
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
       - run: sh -ec "$BUILD"
       - uses: ./.github/actions/faultline
         with: # the same as for `suite`
@@ -72,7 +72,7 @@ jobs:
     timeout-minutes: 75
     concurrency: faultline-night
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
       - run: sh -ec "$BUILD"
       - uses: ./.github/actions/faultline
         with:

@@ -82,6 +82,8 @@ ChildCommand boot_command(const fs::path& directory, std::uint64_t seed, int pro
                     "rootfstype=hostfs",
                     "ro",
                     "init=/proc/self/cwd/init",
+                    // The loader of init cannot find the program's own C++ library, as the guest has no /proc yet.
+                    "LD_LIBRARY_PATH=/proc/self/cwd/lib",
                     "--",
                     init_argument},
           .out = directory / "kernel.out",
@@ -100,6 +102,8 @@ Result<void> prepare(const fs::path& directory, const GuestRun& run, const std::
   std::error_code error;
   fs::create_directories(directory / "mounts", error);
   if (!error) fs::create_symlink(own_program(), directory / "init", error);
+  const fs::path own_libraries = fs::path(own_program()).parent_path() / "../lib/faultline";
+  if (!error) fs::create_directory_symlink(own_libraries, directory / "lib", error);
   if (!error) provide_kernel(directory / "linux", error);
   auto mounts = run.mounts;
   mounts[harness_role] = fs::path(own_program()).parent_path();

@@ -7,8 +7,8 @@ endif()
 faultline_room(raft_daemon ASIO EXCEPT main.cpp APART ${second_batch}
                DEPENDS raft_host raft_gateway live PRIVATE fmt::fmt nlohmann_json::nlohmann_json CLI11::CLI11)
 faultline_program(raftd main.cpp FIRST raft_core raft_kv raft_storage raft_host raft_gateway DEPENDS raft_daemon PRIVATE fmt::fmt)
-# raftd is uploaded to hosts that have only the C and C++ runtimes. It brings the part of fmt that it calls, and drops the
-# libraries that it only inherits.
+# raftd is uploaded to hosts that have only the C library. It brings the C++ library and the part of fmt that it calls, and
+# drops the libraries that it only inherits.
 target_sources(raftd PRIVATE standalone/fmt_functions.cpp)
 set_source_files_properties(standalone/fmt_functions.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
-target_link_options(raftd PRIVATE LINKER:--as-needed)
+target_link_options(raftd PRIVATE -static-libstdc++ -static-libgcc LINKER:--as-needed)

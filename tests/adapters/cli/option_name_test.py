@@ -5,7 +5,7 @@ import sys
 
 def compile_statement(statement):
     source = f'#include "option_name.hpp"\nusing namespace faultline::cli;\nvoid use(OptionName);\nvoid f() {{ {statement}; }}\n'
-    command = [sys.argv[1], '-std=c++20', '-fsyntax-only', *(f'-I{folder}' for folder in sys.argv[2:]), '-xc++', '-']
+    command = [sys.argv[1], '-std=c++23', '-fsyntax-only', *(f'-I{folder}' for folder in sys.argv[2:]), '-xc++', '-']
     return subprocess.run(command, input=source, capture_output=True, text=True, check=False)
 
 

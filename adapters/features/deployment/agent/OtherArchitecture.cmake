@@ -1,5 +1,5 @@
 # The agent for nodes of the other architecture: the target faultline-agent-arm64 on x86-64, and faultline-agent-amd64 on arm64.
-# It needs the cross compiler of `.ci/install cross`, so it is built only by name, and installed only if it has been built.
+# It needs the cross compiler of `.ci/toolchain cross`, so it is built only by name, and installed only if it has been built.
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
   set(other faultline-agent-amd64)
   set(processor x86_64)
@@ -12,7 +12,8 @@ set(program ${CMAKE_BINARY_DIR}/bin/${other})
 # Flags in the environment, such as -march=native, are meant for this machine's compiler. An attempt without the cross compiler
 # leaves a cache with which later ones fail, hence --fresh, which keeps the objects.
 add_custom_target(${other} VERBATIM
-  COMMAND ${CMAKE_COMMAND} -E env --unset=CXXFLAGS --unset=LDFLAGS ${CMAKE_COMMAND} --fresh -S ${PROJECT_SOURCE_DIR} -B ${build} -G Ninja
+  COMMAND ${CMAKE_COMMAND} -E env --unset=CXXFLAGS --unset=LDFLAGS --modify PATH=path_list_prepend:${PROJECT_SOURCE_DIR}/build/toolchain/bin
+          ${CMAKE_COMMAND} --fresh -S ${PROJECT_SOURCE_DIR} -B ${build} -G Ninja
           -DFAULTLINE_PARTS=agent -DCMAKE_BUILD_TYPE=$<IF:$<CONFIG:Quick>,Quick,Release> -DCMAKE_SYSTEM_NAME=Linux
           -DCMAKE_SYSTEM_PROCESSOR=${processor} -DCMAKE_CXX_COMPILER=${processor}-linux-gnu-g++
           -Dfmt_DIR=${fmt_DIR} -Dnlohmann_json_DIR=${nlohmann_json_DIR}

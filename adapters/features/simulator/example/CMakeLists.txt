@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(mycore LANGUAGES CXX)
 
 # The installed package, or else the repository that -DFAULTLINE_GIT names.

@@ -160,8 +160,9 @@ class Containers(WithOwnPodman):
     def test_the_launcher_runs_in_a_container_where_there_is_no_apt(self):
         """The image is made of this machine's programs, and the build is the one under test, so nothing is downloaded or compiled."""
         self.sh(f'''mkdir -p tree/.ci tree/build/container/quick/bin 'my work' bin tree/{{history,checker,workloads,nemesis,reports,adapters,.cmake}}
-            cp {ROOT}/faultline tree; cp {ROOT}/.ci/{{in-container,packages}} tree/.ci; touch tree/CMake{{Lists.txt,Presets.json}}
-            printf '#!/bin/sh\\n' | install /dev/stdin tree/.ci/install
+            cp {ROOT}/faultline tree; cp {ROOT}/.ci/{{in-container,packages,conda_install.py}} tree/.ci; touch tree/CMake{{Lists.txt,Presets.json}}
+            printf '#!/bin/sh\\n' | install /dev/stdin tree/.ci/install; cp tree/.ci/{{install,toolchain}}
+            cp -r {FAULTLINE.parent}/../lib tree/build/container/quick || true
             cp {FAULTLINE} {FAULTLINE.parent}/{{raftd,faultline-agent}} tree/build/container/quick/bin; touch -d tomorrow tree/build/container/quick/.built-{{faultline,raftd,faultline-agent}}
             p="/bin/sh $(type -P bash env rm find grep readlink dirname dpkg-query ip nft)"
             mkdir -p empty/{{tmp,run,var/lib/apt/lists}}; ln -s /run empty/var/run

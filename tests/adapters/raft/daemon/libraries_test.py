@@ -1,11 +1,11 @@
-"""raftd can be uploaded to a minimal Debian: it needs only the C and C++ runtimes, which apt needs too.
+"""raftd can be uploaded to a minimal Debian: it needs only the C library.
 
 usage: libraries_test.py READELF RAFTD"""
 import re
 import subprocess
 import sys
 
-RUNTIMES = re.compile(r'(libc|libm|libgcc_s|libstdc\+\+|ld-linux.*)\.so')
+RUNTIMES = re.compile(r'(libc|libm|ld-linux.*)\.so')
 SANITIZERS = re.compile(r'(libasan|libubsan|libtsan|libresolv)\.so')
 
 section = subprocess.check_output([sys.argv[1], '--dynamic', sys.argv[2]], text=True)

@@ -5,7 +5,7 @@ set -euo pipefail
 root=$1
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
-g++ -std=c++20 -fsanitize=thread -I"$root"{,/history,/history/base,/adapters/testing} -o "$scratch/race" \
+g++ -std=c++23 -fsanitize=thread -I"$root"{,/history,/history/base,/adapters/testing} -o "$scratch/race" \
   "$root"/tests/adapters/testing/race/race.cpp "$root"/adapters/testing/recorder.cpp "${@:2}" -lfmt -lsimdjson -lz -lzstd
 # GCC's runtime cannot cope with the address randomisation of some kernels.
 run=("$scratch/race")

@@ -40,7 +40,7 @@ class Architectures(OnHosts):
         missing = f'node n2: it runs Linux {MACHINE}, and the agent for that is missing at {self.folder}/installed/bin/{OTHER_AGENT}'
         self.expect(RUN, 3, f"{missing}.* --target {OTHER_AGENT} && cp \\S+ '{self.folder}/installed/bin/{OTHER_AGENT}'")
         self.write('installed/CMakeCache.txt', '')
-        self.expect(RUN, 3, f"{missing}.* .ci/install cross && cmake --build '{self.folder}/installed' --target {OTHER_AGENT}")
+        self.expect(RUN, 3, f"{missing}.* .ci/toolchain cross && cmake --build '{self.folder}/installed' --target {OTHER_AGENT}")
         self.sh(f'cp installed/bin/faultline-agent installed/bin/{OTHER_AGENT}')
         self.expect(RUN, 3, missing)
         self.claim('FreeBSD amd64')

@@ -1,0 +1,43 @@
+# Refuses a compiler that is too old, and lets the programs run on hosts whose C++ library is older than the compiler's.
+
+# Clang uses GCC's C++ library, so the version of that library decides for both. The newest cross compiler that
+# `.ci/toolchain cross` is sure to find is GCC 15.
+block()
+  set(oldest 16)
+  if(CMAKE_CROSSCOMPILING)
+    set(oldest 15)
+  endif()
+  set(CMAKE_TRY_COMPILE_TARGET_TYPE STATIC_LIBRARY)
+  try_compile(is_recent SOURCE_FROM_CONTENT version.cpp "#include <version>
+#if defined(_GLIBCXX_RELEASE) && _GLIBCXX_RELEASE < ${oldest}
+#error
+#endif
+" NO_CACHE)
+  if(NOT is_recent)
+    message(FATAL_ERROR "Faultline needs GCC ${oldest}, and ${CMAKE_CXX_COMPILER} has an older C++ library; put a newer GCC in PATH "
+                        "(${FAULTLINE_ROOT}/.ci/toolchain installs one), and run CMake again with --fresh.")
+  endif()
+endblock()
+
+# Unless the compiler's libstdc++ is the system's, the programs bring it along in lib/faultline, both in the build tree and where
+# they are installed. Linking it statically is no alternative: simdjson, toml++ and yaml-cpp would load a second copy.
+if(PROJECT_IS_TOP_LEVEL AND CMAKE_SYSTEM_NAME STREQUAL "Linux" AND NOT CMAKE_CROSSCOMPILING)
+  find_file(cxx_library libstdc++.so PATHS ${CMAKE_CXX_IMPLICIT_LINK_DIRECTORIES} NO_DEFAULT_PATH NO_CACHE)
+  if(cxx_library AND "stdc++" IN_LIST CMAKE_CXX_IMPLICIT_LINK_LIBRARIES)
+    file(REAL_PATH "${cxx_library}" cxx_library)
+    if(NOT cxx_library MATCHES "^/usr/lib(64|/${CMAKE_LIBRARY_ARCHITECTURE})?/[^/]+$")
+      set(FAULTLINE_CXX_LIBRARY "${CMAKE_BINARY_DIR}/lib/faultline/libstdc++.so.6")
+      file(MAKE_DIRECTORY "${CMAKE_BINARY_DIR}/lib/faultline")
+      # Running programs have the earlier copy mapped, so it is replaced and not overwritten.
+      execute_process(COMMAND "${CMAKE_STRIP}" --strip-debug -o "${FAULTLINE_CXX_LIBRARY}.new" "${cxx_library}" COMMAND_ERROR_IS_FATAL ANY)
+      file(RENAME "${FAULTLINE_CXX_LIBRARY}.new" "${FAULTLINE_CXX_LIBRARY}")
+      set(CMAKE_BUILD_RPATH "${CMAKE_BINARY_DIR}/lib/faultline")
+      set(CMAKE_BUILD_RPATH_USE_ORIGIN ON)
+      # Tests copy the programs of a development build, and GCC's sanitizers have libraries of their own.
+      if(FAULTLINE_IS_DEVELOPMENT_BUILD)
+        cmake_path(GET cxx_library PARENT_PATH compiler_libraries)
+        list(APPEND CMAKE_BUILD_RPATH "${compiler_libraries}")
+      endif()
+    endif()
+  endif()
+endif()
