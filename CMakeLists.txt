@@ -1,15 +1,9 @@
 cmake_minimum_required(VERSION 4.4)
-# Clang compiles unoptimised code in less than half of GCC's time. CXX or CMAKE_CXX_COMPILER names another compiler.
+# Clang compiles unoptimised code in half of GCC's time. CXX or CMAKE_CXX_COMPILER names another compiler.
 if(CMAKE_BUILD_TYPE STREQUAL "Quick" AND NOT DEFINED ENV{CXX})
   find_program(CMAKE_CXX_COMPILER NAMES clang++-22 c++)
 endif()
-# Clang looks for GCC's C++ library only in /usr, but must use that of the GCC in PATH.
-if("${CMAKE_CXX_COMPILER};$ENV{CXX}" MATCHES "clang\\+\\+-22" AND NOT CMAKE_CXX_COMPILER_TARGET)
-  execute_process(COMMAND g++ -print-libgcc-file-name OUTPUT_VARIABLE libgcc)
-  get_filename_component(gcc_directory "${libgcc}" DIRECTORY)
-  get_filename_component(gcc_directory "${gcc_directory}" ABSOLUTE)
-  set(CMAKE_CXX_FLAGS_INIT "\"--gcc-install-dir=${gcc_directory}\"")
-endif()
+include(.cmake/FaultlineClang.cmake)
 project(faultline VERSION 0.8.0 LANGUAGES CXX
         DESCRIPTION "Fault tests for distributed systems, with verdicts that can be checked")
 

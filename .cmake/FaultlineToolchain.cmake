@@ -21,16 +21,19 @@ endblock()
 
 # Unless the compiler's libstdc++ is the system's, the programs bring it along in lib/faultline, both in the build tree and where
 # they are installed. Linking it statically is no alternative: simdjson, toml++ and yaml-cpp would load a second copy.
-if(PROJECT_IS_TOP_LEVEL AND CMAKE_SYSTEM_NAME STREQUAL "Linux" AND NOT CMAKE_CROSSCOMPILING)
+if(PROJECT_IS_TOP_LEVEL AND CMAKE_SYSTEM_NAME STREQUAL "Linux" AND NOT FAULTLINE_PARTS STREQUAL "agent"
+   AND NOT CMAKE_EXE_LINKER_FLAGS MATCHES "(^| )-static")
   find_file(cxx_library libstdc++.so PATHS ${CMAKE_CXX_IMPLICIT_LINK_DIRECTORIES} NO_DEFAULT_PATH NO_CACHE)
   if(cxx_library AND "stdc++" IN_LIST CMAKE_CXX_IMPLICIT_LINK_LIBRARIES)
     file(REAL_PATH "${cxx_library}" cxx_library)
     if(NOT cxx_library MATCHES "^/usr/lib(64|/${CMAKE_LIBRARY_ARCHITECTURE})?/[^/]+$")
-      set(FAULTLINE_CXX_LIBRARY "${CMAKE_BINARY_DIR}/lib/faultline/libstdc++.so.6")
+      set(own_copy "${CMAKE_BINARY_DIR}/lib/faultline/libstdc++.so.6")
       file(MAKE_DIRECTORY "${CMAKE_BINARY_DIR}/lib/faultline")
       # Running programs have the earlier copy mapped, so it is replaced and not overwritten.
-      execute_process(COMMAND "${CMAKE_STRIP}" --strip-debug -o "${FAULTLINE_CXX_LIBRARY}.new" "${cxx_library}" COMMAND_ERROR_IS_FATAL ANY)
-      file(RENAME "${FAULTLINE_CXX_LIBRARY}.new" "${FAULTLINE_CXX_LIBRARY}")
+      execute_process(COMMAND "${CMAKE_STRIP}" --strip-debug -o "${own_copy}.new" "${cxx_library}" COMMAND_ERROR_IS_FATAL ANY)
+      file(RENAME "${own_copy}.new" "${own_copy}")
+      install(FILES "${own_copy}" DESTINATION lib/faultline)
+      set(CMAKE_INSTALL_RPATH "$ORIGIN/../lib/faultline")
       set(CMAKE_BUILD_RPATH "${CMAKE_BINARY_DIR}/lib/faultline")
       set(CMAKE_BUILD_RPATH_USE_ORIGIN ON)
       # Tests copy the programs of a development build, and GCC's sanitizers have libraries of their own.

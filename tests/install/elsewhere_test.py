@@ -5,6 +5,24 @@ from as_a_user import ROOT, AsAUser
 
 
 class Elsewhere(AsAUser):
+    def copy_launcher(self):
+        self.sh(f'mkdir -p tree/.ci; cp {ROOT}/faultline tree/; cp {ROOT}/.ci/toolchain tree/.ci/')
+
+    def test_an_old_toolchain_gets_its_remedy_before_anything_is_installed(self):
+        self.copy_launcher()
+        self.sh(f'mkdir tree/tests; cp {ROOT}/tests/run tree/tests/')
+        self.write('tree/.ci/install', '#!/bin/sh\necho installing; exit 9\n')
+        for compiler, cmake, code in (('15.2.0', '4.4.0', 3), ('16.1.0', '3.31.6', 3), ('16.1.0', '4.3.9', 3), ('17.0.1', '4.10.0', 9)):
+            self.write('old/g++', f'#!/bin/sh\necho {compiler}')
+            self.write('old/cmake', f'#!/bin/sh\necho cmake version {cmake}')
+            for command in ('faultline run', 'tests/run'):
+                self.expect(f'chmod +x old/* tree/.ci/*; PATH=$PWD/old:$PATH tree/{command}', code,
+                            r'^faultline: building needs GCC 16 and CMake 4.4; [^.]*\.ci/toolchain, .*toolchain$' if code == 3 else '^installing')
+
+    def test_cmake_refuses_a_compiler_with_an_old_library(self):
+        self.write('old/version', '#define _GLIBCXX_RELEASE 15\n')
+        self.expect(f'CXXFLAGS=-I$PWD/old cmake -S {ROOT} -B b -G Ninja -DFAULTLINE_PARTS=libraries', 1, 'Faultline needs GCC 16, .* --fresh')
+
     def test_a_system_without_apt_is_told_what_to_install(self):
         self.sh('mkdir bin; ln -s $(type -P bash dirname readlink) bin/')
         launch = f'PATH=$PWD/bin {ROOT}/faultline run'
@@ -13,7 +31,7 @@ class Elsewhere(AsAUser):
             self.expect(f'ln -s /bin/false bin/{manager}; {launch}', 3, f'sudo {manager} .*simdjson.* cmake --preset release')
 
     def test_a_release_that_is_too_old_is_sent_to_the_static_archive_before_anything_is_installed(self):
-        self.sh(f'mkdir tree; cp {ROOT}/faultline tree/')
+        self.copy_launcher()
         self.write('tree/.ci/install', '#!/bin/sh\necho installing; exit 9\n')
         self.write('system/etc/os-release', 'PRETTY_NAME="Linux Mint 21"\nVERSION_CODENAME=vanessa\nUBUNTU_CODENAME=jammy\n')
         self.write('system/usr/include/boost/version.hpp', '#define BOOST_VERSION 107400\n')
@@ -23,7 +41,7 @@ class Elsewhere(AsAUser):
         self.expect(launch, 9, 'installing')
 
     def test_a_deterministic_run_installs_the_tools_for_its_kernel(self):
-        self.sh(f'mkdir tree; cp {ROOT}/faultline tree/')
+        self.copy_launcher()
         self.write('tree/.ci/install', '#!/bin/sh\necho installing "$@"; exit 9\n')
         self.expect('chmod +x tree/.ci/install; tree/faultline run', 9, '^installing quick$')
         self.expect('FAULTLINE_LAUNCHED_FOR=guest FAULTLINE_KERNEL=mine tree/faultline run', 9, '^installing quick$')

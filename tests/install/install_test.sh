@@ -14,6 +14,10 @@ done
 # A check loads no library of the network, and every other subcommand works through the same name, or a link to it.
 installed=$scratch/prefix/usr/bin/faultline
 [[ $(ldd "$installed") != *libssh* && $(ldd "$installed") != *libcrypto* ]]
+# The programs find a C++ library that has all that they need, in the package or in the system's own directory.
+for program in "$installed" "$installed-full"; do
+  [[ $(ldd "$program" | grep -F libstdc++) =~ "=> "("$scratch/prefix/"|(/usr)?/lib/[^/]+/libstdc) ]]
+done
 ln -s "$installed" "$scratch/linked"
 "$scratch/linked" run --nemesis none --time-limit 2s --out "$scratch/runs" >"$scratch/log"
 grep -F "$scratch/linked " "$scratch/log"

@@ -1,4 +1,5 @@
 """The quick build for the other architecture, compiled as the launcher would compile it on such a machine."""
+import os
 import pathlib
 import subprocess
 
@@ -13,8 +14,7 @@ GUEST_PACKAGES = ['busybox-static', 'dash', 'iproute2', 'nftables', 'etcd-server
 def libraries(archive: Archive) -> list[str]:
     lines = [line.split() for line in (ROOT / '.ci/packages').read_text().splitlines()]
     choices = [words[1] for words in lines if words[:1] in (['run'], ['test']) and words[1].endswith('-dev')]
-    standard = f'libstdc++-{output_of("g++", "-dumpversion").strip()}-dev'
-    return [next(filter(archive.has, choice.split('|'))) for choice in choices] + [standard]
+    return [next(filter(archive.has, choice.split('|'))) for choice in choices] + ['libc6-dev']
 
 
 def make_sysroot(work: pathlib.Path, architecture: str) -> pathlib.Path:
@@ -30,6 +30,8 @@ def make_sysroot(work: pathlib.Path, architecture: str) -> pathlib.Path:
 
 def build(work: pathlib.Path, architecture: str, targets: list[str]) -> tuple[pathlib.Path, pathlib.Path]:
     """Returns the build directory and the sysroot."""
+    subprocess.run([ROOT / '.ci/toolchain', 'cross'], check=True)
+    os.environ['PATH'] = f'{ROOT}/build/toolchain/bin:{os.environ["PATH"]}'
     triplet, sysroot = TRIPLETS[architecture], make_sysroot(work, architecture)
     settings = {'BUILD_TYPE': 'Quick', 'SYSTEM_NAME': 'Linux', 'SYSTEM_PROCESSOR': triplet.split('-')[0], 'CXX_COMPILER_TARGET': triplet,
                 'LIBRARY_ARCHITECTURE': triplet, 'SYSROOT': sysroot}

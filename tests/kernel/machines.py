@@ -99,6 +99,8 @@ class GuestRoot:
 
     def add_programs(self, build: pathlib.Path) -> None:
         """Those of the build keep their paths, which the tests know. Programs that are missing are left out."""
+        for library in build.glob('lib/faultline/*'):
+            self.add_program(library, f'/lib/{library.name}')
         for name in ('busybox', *SYSTEM_PROGRAMS):
             if file := self.find(name):
                 self.add_program(file, f'/bin/{name}' if name in ('busybox', 'dash') else f'/usr/bin/{name}')

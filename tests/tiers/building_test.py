@@ -7,6 +7,7 @@ from units import read_units
 
 PROJECT = '''
 cmake_minimum_required(VERSION 4.4)
+include(.cmake/FaultlineClang.cmake)
 project(tiny CXX)
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/.cmake)
 include(FaultlineRoom)

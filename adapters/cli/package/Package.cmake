@@ -19,7 +19,7 @@ install(FILES adapters/etcd/releases/etcd-known.toml DESTINATION ${CMAKE_INSTALL
 install(DIRECTORY adapters/features/stores/catalogue adapters/features/stores/examples DESTINATION ${CMAKE_INSTALL_DATADIR}/faultline PATTERN __pycache__ EXCLUDE)
 install(DIRECTORY adapters/features/simulator/example/ DESTINATION ${CMAKE_INSTALL_DATADIR}/faultline/mycore COMPONENT development)
 install(FILES LICENSE TYPE DOC RENAME copyright)
-install(FILES README.md TYPE DOC)
+install(FILES README.md CHANGELOG.md TYPE DOC)
 install(DIRECTORY docs TYPE DOC)
 
 set(CPACK_GENERATOR DEB)

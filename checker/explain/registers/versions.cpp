@@ -125,8 +125,9 @@ std::vector<OperationIndex> sources_for(const RecordedVersions& versions, const 
 }
 
 // What the stale read has missed: if possible what the anomaly names already, or else one of the core, and a write.
-const Item& missed_in(const RecordedVersions& versions, std::vector<const Item*> shown, const Item& read,
+const Item& missed_in(const RecordedVersions& versions, const std::vector<const Item*>& recorded, const Item& read,
                       const Anomaly& anomaly) {
+  std::vector<const Item*> shown = recorded;
   std::erase_if(shown, [&](const Item* item) { return !versions.is_missed_by(*item, read); });
   const auto rank = [&](const Item* item) {
     const bool is_named = anomaly.culprit == read.operation && anomaly.contradicted == item->operation;

@@ -1,6 +1,7 @@
 # The fuzz targets under libFuzzer: a project of its own, because libFuzzer needs clang++ and everything it looks into must be
 # compiled with its counters. Built as a step of the preset `thorough`; by hand see ../README.md.
 cmake_minimum_required(VERSION 4.4)
+include(../../../.cmake/FaultlineClang.cmake)
 project(faultline_fuzz LANGUAGES CXX)
 
 get_filename_component(root "${CMAKE_CURRENT_SOURCE_DIR}/../../.." ABSOLUTE)

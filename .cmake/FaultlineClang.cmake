@@ -1,0 +1,13 @@
+# Include this before project(). Clang looks for GCC's C++ library only in /usr, but must use that of the GCC in PATH.
+if("${CMAKE_CXX_COMPILER};$ENV{CXX}" MATCHES "clang\\+\\+-22")
+  block(PROPAGATE CMAKE_CXX_FLAGS_INIT)
+    set(gcc g++)
+    if(CMAKE_CXX_COMPILER_TARGET)
+      set(gcc ${CMAKE_CXX_COMPILER_TARGET}-g++)
+    endif()
+    execute_process(COMMAND ${gcc} -print-libgcc-file-name OUTPUT_VARIABLE libgcc COMMAND_ERROR_IS_FATAL ANY)
+    get_filename_component(directory "${libgcc}" DIRECTORY)
+    get_filename_component(directory "${directory}" ABSOLUTE)
+    set(CMAKE_CXX_FLAGS_INIT "\"--gcc-install-dir=${directory}\"")
+  endblock()
+endif()
