@@ -94,7 +94,11 @@ else()
 endif()
 if(FAULTLINE_TESTS OR FAULTLINE_BENCH)
   enable_testing()
-  add_subdirectory(tests)
+  # The programs of the tests are not in bin, and are not installed.
+  block()
+    list(APPEND CMAKE_INSTALL_RPATH "${CMAKE_BINARY_DIR}/lib/faultline")
+    add_subdirectory(tests)
+  endblock()
 endif()
 
 if(PROJECT_IS_TOP_LEVEL)

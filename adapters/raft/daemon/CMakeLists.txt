@@ -11,4 +11,9 @@ faultline_program(raftd main.cpp FIRST raft_core raft_kv raft_storage raft_host 
 # drops the libraries that it only inherits.
 target_sources(raftd PRIVATE standalone/fmt_functions.cpp)
 set_source_files_properties(standalone/fmt_functions.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
-target_link_options(raftd PRIVATE -static-libstdc++ -static-libgcc LINKER:--as-needed)
+target_link_options(raftd PRIVATE LINKER:--as-needed)
+# The C++ library comes first and whole. Otherwise the linker would take some of its templates from the inherited libraries.
+if(NOT FAULTLINE_SANITIZE)
+  target_link_options(raftd PRIVATE -static-libstdc++ -static-libgcc
+                      LINKER:--gc-sections,--push-state,--whole-archive,-Bstatic,-lstdc++,--pop-state)
+endif()

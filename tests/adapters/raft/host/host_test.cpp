@@ -68,7 +68,8 @@ TEST(Host, AWriteInTheLogOfALonelyLeaderHasAnUnknownFate) {
   const Answer answer = group.ask(leader, put("k", "v"));
   ASSERT_NE(failure_of(answer), nullptr);
   EXPECT_EQ(failure_of(answer)->code, 14);
-  EXPECT_GE(group.now() - began, 7s);
+  // Behind a precompiled header, Clang 22 fails to link the printing of a duration here.
+  EXPECT_TRUE(group.now() - began >= 7s);
 }
 
 TEST(Host, AWriteWaitsForTheNextLeaderIfItsOwnIsUnknown) {
