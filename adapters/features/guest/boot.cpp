@@ -49,7 +49,8 @@ int claim_processor(Descriptor& claim) {
   return ::sched_getcpu();
 }
 
-// The command line goes into the guest's random numbers, so it names no directory of this run.
+// The command line goes into the guest's random numbers, so it names no directory of this run. It tells the loader
+// of init where the program's own C++ library is, which that cannot find before the guest has a /proc.
 ChildCommand boot_command(const fs::path& directory, std::uint64_t seed, int processor) {
   struct statvfs shared{};
   const bool has_room = ::statvfs("/dev/shm", &shared) == 0 && (shared.f_flag & ST_NOEXEC) == 0 &&
@@ -82,7 +83,6 @@ ChildCommand boot_command(const fs::path& directory, std::uint64_t seed, int pro
                     "rootfstype=hostfs",
                     "ro",
                     "init=/proc/self/cwd/init",
-                    // The loader of init cannot find the program's own C++ library, as the guest has no /proc yet.
                     "LD_LIBRARY_PATH=/proc/self/cwd/lib",
                     "--",
                     init_argument},

@@ -77,7 +77,8 @@ std::vector<Option> own_options() {
       option("max_clock_drift", Option::real),  // R of lease reads: no clock is faster than 1 + R or slower than 1 - R
       option("pre_vote", Option::flag),         // on when drawn
       option("fsync", Option::flag),            // on when drawn
-      option("election_timeout", Option::duration), option("heartbeat", Option::duration),
+      option("election_timeout", Option::duration),
+      option("heartbeat", Option::duration),
       // Small bounds reach in seconds what would take a real cluster hours.
       option("snapshot_entries", Option::number),  // 0: never
       option("segment_bytes", Option::number),     // of the log on disk
