@@ -1,4 +1,3 @@
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 set(runner ${CMAKE_CURRENT_SOURCE_DIR}/runner)
 set(cache --build ${CMAKE_BINARY_DIR})
 add_test(NAME mutants.apply COMMAND Python3::Interpreter ${runner} check ${cache})

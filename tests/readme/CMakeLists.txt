@@ -1,4 +1,3 @@
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 faultline_user_tests(readme guide inline reference)
 set_tests_properties(readme.guide.slow_the_example_is_broken_found_fixed_and_guarded PROPERTIES TIMEOUT 1800 PROCESSORS 2 COST 600)
 

@@ -1,13 +1,12 @@
 """The guide works from its first command to its last, in one directory, and prints what it shows."""
-import os
 import re
-import shutil
 import subprocess
 from pathlib import Path
 
-from as_a_user import FAULTLINE, ROOT, AsAUser, needs_root
+from as_a_user import ROOT, AsAUser, needs_root
 from commands import commands, stated_exit_code
 from outputs import examples, missing_lines
+from toolchains import go_caches
 
 CHAPTERS = sorted((ROOT / 'docs/guide').glob('*.md'))
 CHAPTERS_WITHOUT_GO = 2
@@ -25,13 +24,11 @@ class Guide(AsAUser):
 
     def provide_go(self) -> None:
         """Go keeps the user's own caches and settings, although the test has another home."""
-        built = subprocess.run([ROOT / 'tests/subjects/build', 'etcd-raft-3.6.0', self.folder / 'built'], capture_output=True, text=True, check=False)
+        built = subprocess.run([ROOT / 'tests/subjects/build', 'etcd-raft-3.7.0', self.folder / 'built'], capture_output=True, text=True, check=False)
         if built.returncode == 77:
             self.skipTest(built.stderr.splitlines()[-1])
         self.assertEqual(built.returncode, 0, built.stderr)
-        for name in ('GOCACHE', 'GOMODCACHE'):
-            self.environment[name] = subprocess.check_output(['go', 'env', name], text=True).strip()
-        self.environment['PATH'] = os.pathsep.join([str(FAULTLINE.parent), str(Path(shutil.which('go') or '').parent), self.environment['PATH']])
+        self.environment |= go_caches()
 
     def test_slow_the_chapters_on_raftd_print_what_they_show(self) -> None:
         self.follow(CHAPTERS[:CHAPTERS_WITHOUT_GO])

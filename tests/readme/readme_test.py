@@ -18,6 +18,9 @@ import urllib.request
 
 from commands import run_all
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / 'support'))
+from toolchains import search_path
+
 
 def free_port():
     with socket.socket() as probe:
@@ -59,7 +62,7 @@ def main():
         pathlib.Path(folder, 'faultline').symlink_to(binary)
         pathlib.Path(folder, 'faultline-mistakes').symlink_to(binary.with_name('faultline-mistakes'))
         pathlib.Path(folder, 'tests').symlink_to(pathlib.Path(__file__).resolve().parents[1])
-        failed = run_all(folder, {**os.environ, 'PATH': f'{folder}:/usr/sbin:/usr/bin:/sbin:/bin', 'FAULTLINE_STATE': f'{folder}/state'},
+        failed = run_all(folder, {**os.environ, 'PATH': f'{folder}:{search_path()}', 'FAULTLINE_STATE': f'{folder}/state'},
                          text.replace('http://n1:2379,http://n2:2379,http://n3:2379', cluster.url))
     finally:
         cluster.stop()

@@ -1,14 +1,13 @@
 """What operators do to a described Raft that is already running. Each test has loopback addresses of its own."""
 import json
-import os
 import pathlib
 import random
 import re
 import shutil
-import subprocess
 
-from as_a_user import FAULTLINE, ROOT
+from as_a_user import ROOT
 from rows_test import Rows
+from toolchains import go_caches
 
 # usage: sh node VERB NUMBER [ARGUMENT…]
 NODE = '''
@@ -124,11 +123,8 @@ class HandRaft(Rows):
 class Manual(Rows):
     def test_the_rolling_upgrade_of_the_manual_prints_its_rows_and_draws_its_page(self) -> None:
         self.built('hashicorp-raft-1.7.3')  # This downloads the modules, or skips the test.
-        caches = json.loads(subprocess.check_output(['go', 'env', '-json', 'GOCACHE', 'GOMODCACHE']))
         host = own_network() + '.1'
-        # The Go that built the subject comes before Debian's, which is too old.
-        path = os.pathsep.join([str(FAULTLINE.parent), os.environ['PATH'], self.environment['PATH']])
-        self.environment.update(caches, KV_HOST=host, CGO_ENABLED='0', GOFLAGS='-trimpath', PATH=path)
+        self.environment.update(go_caches(), KV_HOST=host, CGO_ENABLED='0', GOFLAGS='-trimpath')
         manual = (ROOT / 'docs/deployments/your-own-raft.md').read_text()
         self.addCleanup(self.sh, 'cd kv; sh cluster stop')
         self.sh(''.join(re.findall(r'(?ms)^```sh\n(.*?)^```', manual)).replace('127.0.0.1', host))

@@ -10,6 +10,7 @@ import unittest
 
 import consistent_campaigns
 import consistent_runs
+import toolchains
 
 FAULTLINE = pathlib.Path(os.environ['FAULTLINE']).resolve()
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -36,7 +37,7 @@ class AsAUser(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix='fl-')))
         self.folder.chmod(0o755)
-        self.environment = {'PATH': f'{FAULTLINE.parent}:/usr/sbin:/usr/bin:/sbin:/bin', 'HOME': str(self.folder), 'TMPDIR': str(self.folder),
+        self.environment = {'PATH': f'{FAULTLINE.parent}:{toolchains.search_path()}', 'HOME': str(self.folder), 'TMPDIR': str(self.folder),
                             'FAULTLINE_STATE': f'{self.folder}/state', 'ASAN_OPTIONS': os.environ.get('ASAN_OPTIONS', ''), 'LANG': 'C.UTF-8'}
         self.prefix = []
         self.addCleanup(lambda: self.assertEqual(consistent_runs.problems(self.folder), []))

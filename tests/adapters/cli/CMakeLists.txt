@@ -1,6 +1,5 @@
 faultline_tests(cli DEPENDS features)
 faultline_user_tests(cli deterministic marks mvcc transactions)
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME cli.a_misspelt_option_does_not_compile
          COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/option_name_test.py ${CMAKE_CXX_COMPILER}
                  ${PROJECT_SOURCE_DIR}/adapters/options ${PROJECT_BINARY_DIR}/adapters/options/generated)

@@ -1,4 +1,3 @@
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME conformance.etcd_answers_as_recorded COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/run.py)
 add_test(NAME conformance.the_runner_finds_what_it_should COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/run_test.py)
 set_tests_properties(conformance.etcd_answers_as_recorded conformance.the_runner_finds_what_it_should PROPERTIES TIMEOUT 300)

@@ -6,6 +6,7 @@ import subprocess
 import unittest
 
 from as_a_user import FAULTLINE, ROOT, AsAUser
+from toolchains import search_path
 
 NODE = '''[parameters]
 flaw = "none"
@@ -60,7 +61,7 @@ class FirstRun(AsAUser):
 
     def become_an_ordinary_user(self):
         self.sh(f'mkdir bin; cp {FAULTLINE} bin; chmod -R a+rwX .')
-        self.environment['PATH'] = f'{self.folder}/bin:/usr/sbin:/usr/bin:/bin'
+        self.environment['PATH'] = f'{self.folder}/bin:{search_path()}'
         self.prefix = AS_NOBODY
 
     def expect_stale_read(self, client, node=''):

@@ -1,11 +1,10 @@
 """Model programs as a user runs them: the starters, the manual's job queue, and programs that do not work."""
 import json
-import os
 import random
 import re
-import shutil
 
 from as_a_user import ROOT, AsAUser
+from toolchains import go_caches
 
 REGISTER = '--model-program "python3 kv/model.py"'
 JOBS = '--system jobs --model-program "python3 jobs/model.py"'
@@ -75,7 +74,7 @@ class ModelProgram(AsAUser):
         self.starter_works('python', 20)
 
     def test_go_starter_agrees_with_the_built_in_register_and_finds_a_cache(self):
-        self.environment['PATH'] += ':' + os.path.dirname(shutil.which('go') or '/usr/bin/go')
+        self.environment |= go_caches()
         self.starter_works('go', 10)
 
     def test_the_job_queue_passes_its_control_and_finds_forgotten_claims(self):

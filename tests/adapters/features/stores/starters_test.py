@@ -4,6 +4,7 @@ import tomllib
 
 from as_a_user import AsAUser
 from findings_test import DESCRIPTION, STATUS
+from toolchains import go_caches
 
 DOCTOR = 'faultline doctor --system "my kv/system.toml" '
 PROTO = '''syntax = "proto3";
@@ -58,6 +59,7 @@ class Starters(AsAUser):
                    'for line in', 'wrong reads the client caches reads')
 
     def test_go_that_retries(self):
+        self.environment |= go_caches()
         self.works('go', 'client.go', 'message{"type": "info", "error": "no answer"}', 'perform(f, key, value)', 'wrong retries the client retries')
 
     def test_node_that_answers_with_text(self):
@@ -109,6 +111,7 @@ class Starters(AsAUser):
                  ({'wrong_leader': {}}, {'type': 'info', 'error': 'wrongleader: True', 'redirect': ''})]
         self.write('kv/answers.py', 'from grpc_client import *\nReply = message_class(pool.FindMessageTypeByName("Reply"))\n'
                    f'print(json.dumps([outcome(Reply(value="7", **fields), "value") for fields, _ in {cases}]))')
+        # Debian's python3-grpcio is for Debian's interpreter, which is also the one that the description finds.
         answers = self.sh('/usr/bin/python3 kv/answers.py kv.pb 127.0.0.1 0 </dev/null')
         self.assertEqual(json.loads(answers), [answer for _, answer in cases])
 

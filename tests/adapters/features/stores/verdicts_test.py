@@ -43,7 +43,7 @@ class Verdicts(AsAUser):
 
     def use_program(self, seconds_to_start):
         self.write('system.toml', self.read('system.toml').partition('[client.http]')[0] + f"""[client]
-            run = ["/usr/bin/python3", "-S", "client.py", "{{client}}", "{seconds_to_start}"]
+            run = ["python3", "-S", "client.py", "{{client}}", "{seconds_to_start}"]
             reconnects = true""")
 
     def test_a_key_that_one_node_never_serves_breaks_the_property_of_recovery(self):
