@@ -6,6 +6,7 @@
 #include "history/base/lower_case.hpp"
 #include "history/base/phrases.hpp"
 #include "log_text.hpp"
+#include "rust_names.hpp"
 
 namespace faultline::causes {
 namespace {
@@ -23,19 +24,6 @@ std::string without_closure_numbers(std::string_view function) {
 
 std::string function_in_file(std::string_view function, const std::string& file) {
   return function.empty() ? file : std::string(function) + " (" + file + ")";
-}
-
-// The function of "  2: store::commit", unless it is the runtime's.
-std::string rust_function(std::string_view line) {
-  if (trimmed(line).find_first_of(digits) != 0) return {};
-  std::string_view name = trimmed(after(line, ": "));
-  if (name.starts_with("0x")) name = after(name, " - ");
-  constexpr std::size_t hash_length = 19;
-  if (name.size() > hash_length && name.rfind("::h") == name.size() - hash_length) name.remove_suffix(hash_length);
-  const std::string_view owner = before(name.substr(name.starts_with('<') ? 1 : 0), " as ");
-  const bool is_runtime =
-      !has(owner, "::") || starts_with_any(owner, {"std::", "core::", "alloc::", "std[", "core[", "__"});
-  return is_runtime ? "" : std::string(before(name, "::{"));
 }
 
 // Go prints a frame as a call, followed by a line with its location.
@@ -161,12 +149,13 @@ std::optional<CrashReport> read_rust_panic(LogLines lines) {
     if (lines[at] == "stack backtrace:") report.length = at + 1;
   }
   const bool has_backtrace = lines[report.length - 1] == "stack backtrace:";
-  std::string function;
+  const std::size_t frames_begin = report.length;
   for (std::size_t at = report.length; at < lines.size() && !has(lines[at], "panicked at "); ++at) {
     if (starts_with_any(lines[at], {" ", "note: "})) report.length = at + 1;
     if (lines[at].starts_with("note: ") || (!has_backtrace && report.length <= at)) break;
-    if (has_backtrace && function.empty() && lines[at].starts_with(' ')) function = rust_function(lines[at]);
   }
+  const std::string function =
+      has_backtrace ? rust_place(lines.subspan(frames_begin, report.length - frames_begin)) : "";
   report.message = "panic: " + std::string(message);
   report.place = function_in_file(function, file_name(location));
   report.is_code = message.starts_with("assertion failed: ");

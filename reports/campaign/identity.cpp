@@ -7,6 +7,7 @@
 #include <faultline/rng.hpp>
 
 #include "history/base/fnv.hpp"
+#include "history/causes/rust_names.hpp"
 #include "stored/finding_sentences.hpp"
 
 namespace faultline {
@@ -71,7 +72,8 @@ bool same_class(std::string_view a, std::string_view b) {
 }
 
 bool same_finding(const Finding& a, const Finding& b) {
-  if (!a.cause.empty() && !b.cause.empty()) return same_text(former_name(a.cause), former_name(b.cause));
+  if (!a.cause.empty() && !b.cause.empty())
+    return same_text(former_name(a.cause), former_name(b.cause)) || causes::same_rust_panic(a.cause, b.cause);
   return same_class(class_family(a.detector), class_family(b.detector)) && same_text(a.signature, b.signature);
 }
 
@@ -97,7 +99,9 @@ bool KnownFinding::describes(const Finding& finding) const {
   };
   const bool lists_class = std::ranges::any_of(classes, is_its_class);
   const std::string cause = finding_name(finding);
-  const bool lists_cause = std::ranges::count(causes, cause) + std::ranges::count(causes, former_name(cause)) > 0;
+  const bool lists_cause = std::ranges::any_of(causes, [&](const std::string& listed) {
+    return listed == cause || listed == former_name(cause) || causes::same_rust_panic(listed, cause);
+  });
   // A missing cause matches any, but only within a class: otherwise one table would accept all of an old campaign.
   const bool may_have_cause = finding.cause.empty() && lists_class;
   if (!classes.empty() && !lists_class) return false;

@@ -46,6 +46,17 @@ TEST(Identity, WhatWasStoredAsNoLegalOrderStillMatchesAlternatingValues) {
   EXPECT_FALSE(by_new_cause.describes(unexplained));
 }
 
+TEST(Identity, ARustPanicThatWasStoredWithTypeParametersStillMatches) {
+  const Finding stored{.cause = "panic: no entry in kv::Node<S>::vote (node.rs)"};
+  const Finding vote{.cause = "panic: no entry in kv::Node<kv::Disk>::vote (node.rs)"};
+  const Finding apply{.cause = "panic: no entry in kv::Node<kv::Disk>::apply (node.rs)"};
+  const KnownFinding table{.causes = {stored.cause}};
+  EXPECT_TRUE(same_finding(stored, vote));
+  EXPECT_TRUE(table.describes(vote));
+  EXPECT_FALSE(same_finding(stored, apply));
+  EXPECT_FALSE(table.describes(apply));
+}
+
 TEST(Identity, ABundleWithAMaskedSecretRecognisesItsFinding) {
   const Finding bundled{.cause = "panic: login ***** refused"};
   EXPECT_TRUE(same_finding(bundled, {.cause = "panic: login tiger refused"}));

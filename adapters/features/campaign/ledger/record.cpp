@@ -12,6 +12,7 @@
 #include <faultline/formats.hpp>
 
 #include "goal_json.hpp"
+#include "history/causes/rust_names.hpp"
 #include "history/raft/raft_rules.hpp"
 #include "history/stored_fields.hpp"
 #include "reports/stored/verdict.hpp"
@@ -271,7 +272,7 @@ std::vector<std::string> Record::classes() const {
 
 bool shows(const Record& record, const Canary& canary) {
   const auto is_expected = [](const Finding& seen, const std::string& wanted) {
-    return same_class(seen.detector, wanted) || seen.cause == wanted;
+    return same_class(seen.detector, wanted) || seen.cause == wanted || causes::same_rust_panic(seen.cause, wanted);
   };
   return std::ranges::find_first_of(record.findings, canary.expect, is_expected) != record.findings.end();
 }
