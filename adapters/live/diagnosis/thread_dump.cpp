@@ -2,6 +2,7 @@
 
 #include <elf.h>
 
+#include <algorithm>
 #include <csignal>
 #include <fstream>
 #include <set>
@@ -13,6 +14,7 @@
 #include "local/procfs.hpp"
 #include "supervision/log_scanner.hpp"
 #include "unwinder.hpp"
+#include "virtual_threads.hpp"
 
 namespace faultline::live {
 namespace {
@@ -51,6 +53,21 @@ std::vector<std::string> own_goroutines(const std::vector<std::string>& dump) {
   return kept;
 }
 
+// Virtual threads come first: they hold the program's own code, and a long dump loses its end.
+std::vector<std::string> with_virtual_threads(std::vector<std::string> dump, const NodeDaemon& daemon, pid_t jvm,
+                                              const std::function<bool()>& is_stopping) {
+  const DaemonSpec spec = daemon.spec();
+  const auto temporary = spec.environment.find("TMPDIR");
+  const bool has_directory = temporary != spec.environment.end() && temporary->second.starts_with('/');
+  const auto threads = dump_virtual_threads(jvm, has_directory ? temporary->second : "/tmp", is_stopping);
+  if (threads) {
+    dump.insert(dump.begin(), threads.value().begin(), threads.value().end());
+  } else if (std::ranges::any_of(dump, [](const std::string& line) { return line.starts_with("\"VirtualThread-"); })) {
+    dump.insert(dump.begin(), "Virtual threads are missing: " + threads.error().message);
+  }
+  return dump;
+}
+
 }  // namespace
 
 std::vector<std::string> await_dump(const NodeDaemon& daemon, std::uint64_t log_end,
@@ -79,7 +96,7 @@ Result<std::vector<std::string>> dump_threads(const NodeDaemon& daemon, std::uin
   std::vector<std::string> dump = await_dump(daemon, log_end, is_stopping, is_go ? "goroutine " : "Full thread dump");
   if (is_go) dump = own_goroutines(dump);
   if (dump.empty()) return Error::environment("the daemon logged none after SIGQUIT");
-  return dump;
+  return is_go ? dump : with_virtual_threads(std::move(dump), daemon, server, is_stopping);
 }
 
 }  // namespace faultline::live

@@ -5,8 +5,8 @@
 
 namespace faultline::live {
 
-// Sends SIGQUIT to a Go program, which ends it, or to a JVM, and unwinds any other program. `log_end` is the size of its
-// log. REQUIRES: the daemon runs on this machine.
+// Sends SIGQUIT to a Go program, which ends it, or to a JVM, which is also asked for its virtual threads. Unwinds any
+// other program. `log_end` is the size of its log. REQUIRES: the daemon runs on this machine.
 Result<std::vector<std::string>> dump_threads(const NodeDaemon& daemon, std::uint64_t log_end,
                                               const std::function<bool()>& is_stopping);
 

@@ -9,6 +9,7 @@ import unittest
 from as_a_user import ROOT, AsAUser
 from findings_test import DESCRIPTION, KILL_N2, RUN, STATUS
 from first_run_test import LINES, NODE, cut
+from toolchains import go_caches
 
 SEGFAULT = 'killed by signal 11 (Segmentation fault)'
 HAS_CORES = (not set(pathlib.Path('/proc/sys/kernel/core_pattern').read_text()) & set('|@/')
@@ -23,8 +24,8 @@ def needs(program):
 class Causes(AsAUser):
     def build(self, source, command='true'):
         """Builds the program in old/, and in new/ with its lines moved."""
-        self.environment['PATH'] += ':' + os.environ['PATH']
-        self.environment['RUSTUP_HOME'] = os.environ.get('RUSTUP_HOME', os.path.expanduser('~/.rustup'))
+        if source.endswith('.go'):
+            self.environment |= go_caches()
         for directory, padding in (('old', ''), ('new', '\n' * 100)):
             self.write(f'{directory}/{source}', padding + (ROOT / 'tests/adapters/features/stores/crashing' / source).read_text())
             self.sh(f'cd {directory}; {command}')
@@ -73,6 +74,16 @@ class Causes(AsAUser):
             'term': 'panic: called `Option::unwrap()` on a `None` value in crash::term (crash.rs)',
             'thread': 'panic: commit # is out of range in crash::commit (crash.rs)'})
 
+    @needs('rustc')
+    def test_rust_names_the_caller_of_a_standard_method_and_the_method_of_a_type_with_a_closure(self):
+        self.build('crash.rs', 'rustc crash.rs')
+        wrong_length = 'panic: copy_from_slice: source slice length (#) does not match destination slice length (#)'
+        self.expect_causes('~/old/crash', {
+            'vote': 'panic: called `Option::unwrap()` on a `None` value in crash::Node<_>::vote (crash.rs)',
+            'apply': 'panic: called `Option::unwrap()` on a `None` value in crash::Node<_>::apply (crash.rs)',
+            'header': f'{wrong_length} in crash::Log::read_header (crash.rs)',
+            'snapshot': f'{wrong_length} in crash::Log::read_snapshot (crash.rs)'})
+
     @needs('go')
     def test_go_names_the_panic_or_the_last_line(self):
         self.build('crash.go', 'go build crash.go')
@@ -88,7 +99,8 @@ class Causes(AsAUser):
         self.build('Crash.java', 'javac Crash.java')
         self.expect_causes('java -cp ~/old Crash', {
             'entry': 'IndexOutOfBoundsException: Index # out of bounds for length # in Crash.entry',
-            'commit': 'IllegalStateException: commit # is out of range in Crash.commit'})
+            'commit': 'IllegalStateException: commit # is out of range in Crash.commit',
+            'virtual': 'IllegalStateException: commit # is out of range in Crash.vote'})
 
     @needs_cores
     def test_native_crashes_have_a_stack_also_under_a_banner(self):
@@ -148,6 +160,7 @@ class Causes(AsAUser):
     def test_java_that_hangs_shows_its_threads(self):
         self.build('Crash.java', 'javac Crash.java')
         self.expect_stacks('java -cp ~/old Crash hang', 'at Crash.waitForVote')
+        self.assertRegex('\n'.join(self.found[0]['stack']), r'Virtual thread .*\n( .*\n)* +at Crash.waitForAppend')
 
     @needs('eu-stack')
     @unittest.skipUnless(os.geteuid() == 0, 'needs the right to trace any process')
