@@ -15,7 +15,7 @@ inline constexpr StarterLanguage starter_languages[] = {
     {"python", "client.py", R"("python3", "client.py")"},
     {"go", "client.go", R"("{build}/client")", R"("go", "build", "-o", "{build}/client", "client.go")"},
     {"node", "client.mjs", R"("node", "client.mjs")"},
-    {"rust", "client.rs", R"("{build}/client")", R"("rustc", "--edition=2021", "-o", "{build}/client", "client.rs")"},
+    {"rust", "client.rs", R"("{build}/client")", R"("rustc", "--edition=2024", "-o", "{build}/client", "client.rs")"},
     {"java", "Client.java", R"("java", "-XX:TieredStopAtLevel=1", "-cp", "{build}", "Client")",
      R"("javac", "-d", "{build}", "Client.java")"},
     {"c++", "client.cc", R"("{build}/client")", R"("c++", "-o", "{build}/client", "client.cc")"},

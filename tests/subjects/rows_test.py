@@ -283,4 +283,4 @@ class Others(Rows):
             s.add({'call': 'rename', 'node': 'n3', 'file': 'etcd/member/snap/*.snap.db', 'edge': 'before'}, '300ms', 'kill', {'nodes': ['n3']},
                   disk='lose_unsynced')
         self.reach('etcd-3.7.1', compose, '--workload mvcc --nodes 3 --time-limit 9s --rate 100/s '
-                   '--mvcc catch-up-entries=10,snapshot-count=10,defragmentation=off,progress=off', 'panic', fixed='etcd-3.7.4')
+                   '--mvcc catch-up-entries=10,snapshot-count=10,defragmentation=off,progress=off', 'panic', fixed='etcd-3.7.5')

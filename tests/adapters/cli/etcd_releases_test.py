@@ -123,40 +123,40 @@ class Pinned(AsAUser):
     def test_real_settings_and_forms_of_ranges_take_effect(self):
         lag = self.schedule((0.5, 3.5, {'kind': 'kill', 'parameters': {'target': 'follower'}}))
         pins = '--keys 24 --mvcc keys-only=on,range-streams=on,notify=on,progress=off,deletes=off,range-deletes=off,leases=on'
-        for version in '3.6.17', '3.7.4':
+        for version in '3.6.18', '3.7.5':
             exercised = self.sound_run(version, f'{MVCC} {pins} {lag}', 5, lambda run: run['exercised']['snapshots sent'])['exercised']
             self.assertGreater(exercised['keys-only ranges'], 0)
-            self.assertEqual(exercised['ranges in several chunks'] > 0, version == '3.7.4')
+            self.assertEqual(exercised['ranges in several chunks'] > 0, version == '3.7.5')
             self.assertIn('"progress":', self.read('runs/latest/history.jsonl'))
 
     def test_real_follower_that_saves_its_snapshot_late_does_not_start_again(self):
         reproducer = f'{ROOT}/tests/subjects/etcd/snapshot_order.py --etcd'
         self.assertIn('wal: slice bounds out of range', self.sh(f'{reproducer} {self.member("3.7.4")}', 1))
         self.sh(f'{reproducer} {self.member("3.7.4")} --control')
-        self.sh(f'{reproducer} {self.member("3.6.17")}')
+        self.sh(f'{reproducer} {self.member("3.6.18")}')
 
     def test_real_lagging_member_gets_a_snapshot_under_another_workload(self):
         lag = self.schedule((0.5, 4, {'kind': 'kill', 'nodes': ['n3']}))
-        self.sound_run('3.7.4', f'--workload set --log-entries 10 --operation-timeout 500ms {lag}', 5,
+        self.sound_run('3.7.5', f'--workload set --log-entries 10 --operation-timeout 500ms {lag}', 5,
                        lambda _: 'applied snapshot' in self.read('runs/latest/nodes/n3/daemon.log'))
 
     def test_real_upgrade_after_a_member_change_takes_the_learner_along(self):
         replace = {'kind': 'membership', 'nodes': ['n2'], 'parameters': {'change': 'shrink'}}
         faults = self.one_after_another(replace, action('learner', 'n1'), upgrade(2, 'n1'), KILL, PARTITION, upgrade(2, 'n2', 'n3'))
-        result = self.sound_run('3.6.17', f'{MVCC} --upgrade-to {self.member("3.7.4")} {faults}', 22, lambda run: len(run['faults']) == 5)
-        self.assertEqual(result['versions']['etcd'], '3.6.17, 3.7.4')
-        self.assertEqual(self.versions_of('n5'), ['3.6.17', '3.7.4'])
+        result = self.sound_run('3.6.18', f'{MVCC} --upgrade-to {self.member("3.7.5")} {faults}', 22, lambda run: len(run['faults']) == 5)
+        self.assertEqual(result['versions']['etcd'], '3.6.18, 3.7.5')
+        self.assertEqual(self.versions_of('n5'), ['3.6.18', '3.7.5'])
         self.assertRegex(result['versions']['member comparison'], 'keys: 4 of 4 members agree.*member lists: 3 of 3 members agree')
 
     def test_real_downgrade_and_the_way_back_are_valid(self):
         faults = self.one_after_another(upgrade(2, 'n1'), KILL, PARTITION, upgrade(2, 'n2', 'n3'), upgrade(1, 'n2', 'n3'))
-        self.sound_run('3.7.4', f'{MVCC} --upgrade-to {self.member("3.6.17")} {faults}', 16,
-                       lambda _: self.versions_of('n3') == ['3.7.4', '3.6.17', '3.7.4'])
+        self.sound_run('3.7.5', f'{MVCC} --upgrade-to {self.member("3.6.18")} {faults}', 16,
+                       lambda _: self.versions_of('n3') == ['3.7.5', '3.6.18', '3.7.5'])
         self.assertIn('The server is ready to downgrade', self.read('runs/latest/nodes/n3/daemon.log'))
 
     def test_real_recovery_from_one_member_loses_nothing(self):
         faults = self.one_after_another(KILL, action('force-new-cluster', 'n2'), PARTITION)
-        for version in '3.6.17', '3.7.4':
+        for version in '3.6.18', '3.7.5':
             result = self.sound_run(version, f'{MVCC} {faults}', 13, lambda run: len(run['faults']) == 3)
             self.assertEqual([start['force-new-cluster'] for start in self.starts_of('n2')].count(True), 1)
             self.assertIn('member lists: 3 of 3 members agree', result['versions']['member comparison'])
@@ -169,10 +169,10 @@ class Pinned(AsAUser):
 
     def test_real_known_bug_is_named_and_accepted_by_the_shipped_list(self):
         pins = '--workload mvcc --mvcc kubernetes=off,old-ranges-in-writes=on,compaction=100ms,compact-newest=on,lull=off,defragmentation=off,progress=off'
-        hunt = f'faultline hunt --target etcd --binary {self.member("3.6.17")} {pins} --nemesis pause --nodes 3 --seed 1 --parallel 2 --budget 10s'
+        hunt = f'faultline hunt --target etcd --binary {self.member("3.6.18")} {pins} --nemesis pause --nodes 3 --seed 1 --parallel 2 --budget 10s'
         self.expect(f'{hunt} --known etcd', None, 'Known: .*etcd issue #18667, fixed in 3.7.0')
         self.assertIn(self.code, (0, 2), self.said)
-        self.sound_run('3.7.4', f'{pins} --nemesis none', 4, lambda run: run['exercised']['compactions'])
+        self.sound_run('3.7.5', f'{pins} --nemesis none', 4, lambda run: run['exercised']['compactions'])
 
 
 class Environment(AsAUser):

@@ -1,6 +1,5 @@
 // One operation a line on standard input, one answer a line on standard output. Never retry, never cache; log to standard error.
-import java.io.*;
-import java.net.*;
+import module java.base;
 
 public class Client {
     static InetSocketAddress address;
@@ -34,13 +33,12 @@ public class Client {
         return "'type':'info','error':'no answer'"; // info: perhaps it was done, or will be
     }
 
-    public static void main(String[] arguments) throws IOException {
+    void main(String[] arguments) {
         address = new InetSocketAddress(arguments[0], Integer.parseInt(arguments[1]));
-        BufferedReader input = new BufferedReader(new InputStreamReader(System.in));
-        for (String line; (line = input.readLine()) != null; ) {
+        for (String line; (line = IO.readln()) != null; ) {
             // The fields always come in this order: {"id":1,"f":"cas","key":"r0","value":[7,9],...}
             String[] words = line.split("[{}\\[\\]:,\"]+");
-            System.out.println(("{'id':" + words[2] + "," + perform(words[4], words[6], words[8], words[9]) + "}").replace('\'', '"'));
+            IO.println(("{'id':" + words[2] + "," + perform(words[4], words[6], words[8], words[9]) + "}").replace('\'', '"'));
         }
     }
 }

@@ -4,7 +4,7 @@ import (
 	"bufio"
 	"encoding/json"
 	"fmt"
-	"math/rand"
+	"math/rand/v2"
 	"net"
 	"slices"
 	"strconv"
@@ -68,7 +68,7 @@ func command(line string, reply chan string) {
 func describe() string {
 	status := node.BasicStatus()
 	return fmt.Sprintf(`{"role":%q,"term":%d,"commit":%d,"applied":%d,"digest":%d,"members":%s,"snapshot":%d}`,
-		status.RaftState.String()[5:], status.Term, status.Commit, applied, digest, must(json.Marshal(conf.Voters)),
+		status.RaftState.String()[5:], status.GetTerm(), status.GetCommit(), applied, digest, must(json.Marshal(conf.Voters)),
 		must(log.FirstIndex())-1)
 }
 
@@ -77,7 +77,7 @@ func transfer() string {
 	if node.BasicStatus().Lead != id || len(others) == 0 {
 		return "DROPPED"
 	}
-	node.TransferLeader(others[rand.Intn(len(others))])
+	node.TransferLeader(others[rand.IntN(len(others))])
 	return "OK"
 }
 
@@ -86,7 +86,7 @@ func submit(tag string, r *request) error {
 	case write:
 		return node.Propose([]byte(tag + " " + r.line))
 	case membership:
-		return node.ProposeConfChange(pb.ConfChange{Context: []byte(tag + " " + r.line)})
+		return node.ProposeConfChange(&pb.ConfChange{Context: []byte(tag + " " + r.line)})
 	}
 	r.attempts++
 	node.ReadIndex(fmt.Append(nil, tag, " ", r.attempts)) // a context must never be used twice

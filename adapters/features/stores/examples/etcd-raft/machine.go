@@ -9,13 +9,14 @@ import (
 	"strings"
 
 	pb "go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
 )
 
 var (
 	data     = map[string]string{}
 	digest   uint32
 	applied  uint64
-	conf     pb.ConfState
+	conf     = &pb.ConfState{}
 	changing bool // conf is behind applied
 )
 
@@ -32,18 +33,18 @@ func set(key, value string) {
 	digest += crc32.ChecksumIEEE([]byte(key + " " + value))
 }
 
-func capture() pb.Snapshot {
+func capture() *pb.Snapshot {
 	var lines []byte
 	for key, value := range data {
 		lines = append(append(lines, key...), ' ')
 		lines = append(append(lines, value...), '\n')
 	}
-	return pb.Snapshot{Data: lines, Metadata: pb.SnapshotMetadata{Index: applied, Term: must(log.Term(applied)), ConfState: conf}}
+	return &pb.Snapshot{Data: lines, Metadata: &pb.SnapshotMetadata{Index: new(applied), Term: new(must(log.Term(applied))), ConfState: conf}}
 }
 
-func restore(s pb.Snapshot) {
+func restore(s *pb.Snapshot) {
 	check(log.ApplySnapshot(s))
-	applied, conf = s.Metadata.Index, s.Metadata.ConfState
+	applied, conf = s.Metadata.GetIndex(), s.Metadata.ConfState
 	data, digest = map[string]string{}, 0
 	for line := range strings.Lines(string(s.Data)) {
 		key, value, _ := strings.Cut(line[:len(line)-1], " ")
@@ -52,15 +53,15 @@ func restore(s pb.Snapshot) {
 }
 
 // apply runs an entry of the form "TAG VERB KEY VALUE".
-func apply(e pb.Entry) {
-	applied = e.Index
-	run := changeData
-	if e.Type == pb.EntryConfChange {
+func apply(e *pb.Entry) {
+	applied = e.GetIndex()
+	line, run := e.Data, changeData
+	if e.GetType() == pb.EntryConfChange {
 		var change pb.ConfChange
-		check(change.Unmarshal(e.Data))
-		e.Data, run = change.Context, changeMembers
+		check(proto.Unmarshal(e.Data, &change))
+		line, run = change.Context, changeMembers
 	}
-	words := append(strings.SplitN(string(e.Data), " ", 4), "", "", "")
+	words := append(strings.SplitN(string(line), " ", 4), "", "", "")
 	finish(words[0], run(words[1], words[2], words[3]))
 }
 
@@ -107,6 +108,6 @@ func changeMembers(verb, slot, value string) string {
 
 func reconfigure(kind pb.ConfChangeType, member uint64) {
 	changing = true
-	conf = *node.ApplyConfChange(pb.ConfChange{Type: kind, NodeID: member})
+	conf = node.ApplyConfChange(&pb.ConfChange{Type: &kind, NodeId: &member})
 	changing = false
 }

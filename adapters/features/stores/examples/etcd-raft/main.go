@@ -57,8 +57,8 @@ func check(err error) {
 func must[T any](v T, err error) T { check(err); return v }
 func number(s string) uint64       { n, _ := strconv.ParseUint(s, 10, 64); return n }
 
-func step(m pb.Message) {
-	heard[m.From] = now
+func step(m *pb.Message) {
+	heard[m.GetFrom()] = now
 	node.Step(m)
 }
 
@@ -71,8 +71,8 @@ func process(ready raft.Ready) {
 	answerReads(ready.ReadStates)
 	node.Advance(ready)
 	for _, m := range ready.Messages {
-		if m.Type == pb.MsgSnap {
-			node.ReportSnapshot(m.To, raft.SnapshotFinish) // if it is lost, the next probe is rejected
+		if m.GetType() == pb.MsgSnap {
+			node.ReportSnapshot(m.GetTo(), raft.SnapshotFinish) // if it is lost, the next probe is rejected
 		}
 	}
 	if ready.SoftState != nil && ready.Lead != leader {
@@ -102,7 +102,7 @@ func main() {
 		return
 	}
 	runtime.GOMAXPROCS(1)
-	for _, p := range strings.Split(*peers, ",") {
+	for p := range strings.SplitSeq(*peers, ",") {
 		s, address, _ := strings.Cut(p, "=")
 		addresses[number(s)] = address
 	}

@@ -19,50 +19,51 @@ import (
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
+	"google.golang.org/protobuf/proto"
 )
 
 var (
 	log   = storage{raft.NewMemoryStorage()}
 	wal   *os.File
-	hard  pb.HardState
+	hard  = &pb.HardState{}
 	saved uint64 // index of the snapshot on disk
 )
 
 // storage makes the snapshots for peers on demand, so that they name every member.
 type storage struct{ *raft.MemoryStorage }
 
-func (s storage) InitialState() (pb.HardState, pb.ConfState, error) { return hard, conf, nil }
-func (s storage) Snapshot() (pb.Snapshot, error) {
+func (s storage) InitialState() (*pb.HardState, *pb.ConfState, error) { return hard, conf, nil }
+func (s storage) Snapshot() (*pb.Snapshot, error) {
 	if changing {
-		return pb.Snapshot{}, raft.ErrSnapshotTemporarilyUnavailable
+		return nil, raft.ErrSnapshotTemporarilyUnavailable
 	}
 	return capture(), nil
 }
 
-func frame(m pb.Message) []byte {
-	out := make([]byte, 8+m.Size())
-	must(m.MarshalToSizedBuffer(out[8:]))
+func frame(m *pb.Message) []byte {
+	out := must(proto.MarshalOptions{}.MarshalAppend(make([]byte, 8), m))
 	binary.LittleEndian.PutUint32(out, uint32(len(out)-8))
 	binary.LittleEndian.PutUint32(out[4:], ^crc32.ChecksumIEEE(out[8:]))
 	return out
 }
 
-func unframe(r io.Reader) (m pb.Message, ok bool) {
+func unframe(r io.Reader) (m *pb.Message, ok bool) {
 	var head [8]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
-		return m, false
+		return nil, false
 	}
 	size := int64(binary.LittleEndian.Uint32(head[:]))
 	body, _ := io.ReadAll(io.LimitReader(r, size))
-	ok = int64(len(body)) == size && ^crc32.ChecksumIEEE(body) == binary.LittleEndian.Uint32(head[4:]) && m.Unmarshal(body) == nil
+	m = &pb.Message{}
+	ok = int64(len(body)) == size && ^crc32.ChecksumIEEE(body) == binary.LittleEndian.Uint32(head[4:]) && proto.Unmarshal(body, m) == nil
 	return m, ok
 }
 
-func record(entries []pb.Entry) []byte {
-	return frame(pb.Message{From: id, Index: saved, Term: hard.Term, Vote: hard.Vote, Commit: hard.Commit, Entries: entries})
+func record(entries []*pb.Entry) []byte {
+	return frame(&pb.Message{From: &id, Index: &saved, Term: hard.Term, Vote: hard.Vote, Commit: hard.Commit, Entries: entries})
 }
 
-func appendRecord(entries []pb.Entry, sync bool) {
+func appendRecord(entries []*pb.Entry, sync bool) {
 	must(wal.Write(record(entries)))
 	if sync {
 		check(wal.Sync())
@@ -81,7 +82,7 @@ func persist(ready raft.Ready) {
 		return
 	}
 	check(log.Append(ready.Entries))
-	sync := ready.MustSync || slices.ContainsFunc(ready.CommittedEntries, func(e pb.Entry) bool { return e.Type == pb.EntryConfChange })
+	sync := ready.MustSync || slices.ContainsFunc(ready.CommittedEntries, func(e *pb.Entry) bool { return e.GetType() == pb.EntryConfChange })
 	if changed || sync {
 		appendRecord(ready.Entries, sync)
 	}
@@ -119,11 +120,10 @@ func openWAL() {
 // checkpoint saves the applied state and begins a new WAL with the entries after it.
 func checkpoint() {
 	if applied != saved {
-		snapshot := capture()
-		replace(snapshotName(applied), "snapshot.tmp", frame(pb.Message{Snapshot: &snapshot}))
+		replace(snapshotName(applied), "snapshot.tmp", frame(&pb.Message{Snapshot: capture()}))
 		saved = applied
 	}
-	var tail []pb.Entry
+	var tail []*pb.Entry
 	if last := must(log.LastIndex()); last > saved {
 		tail = must(log.Entries(saved+1, last+1, math.MaxUint64))
 	}
@@ -169,16 +169,16 @@ func replay(r io.Reader) {
 	if !ok {
 		check(fmt.Errorf("wal is damaged"))
 	}
-	if id, saved = m.From, m.Index; saved > 0 {
+	if id, saved = m.GetFrom(), m.GetIndex(); saved > 0 {
 		file, ok := unframe(bytes.NewReader(must(os.ReadFile(snapshotName(saved)))))
 		if !ok {
 			check(fmt.Errorf("%s is damaged", snapshotName(saved)))
 		}
-		restore(*file.Snapshot)
+		restore(file.Snapshot)
 	}
 	for ; ok; m, ok = unframe(r) {
 		check(log.Append(m.Entries))
-		hard = pb.HardState{Term: m.Term, Vote: m.Vote, Commit: m.Commit}
+		hard = &pb.HardState{Term: m.Term, Vote: m.Vote, Commit: m.Commit}
 	}
 }
 
@@ -187,8 +187,8 @@ func found() {
 	for _, s := range conf.Voters {
 		set(fmt.Sprint("#", s), fmt.Sprint(s))
 	}
-	check(log.ApplySnapshot(pb.Snapshot{Metadata: pb.SnapshotMetadata{Index: 1, Term: 1, ConfState: conf}}))
-	id, applied, hard = *slot, 1, pb.HardState{Term: 1, Commit: 1}
+	check(log.ApplySnapshot(&pb.Snapshot{Metadata: &pb.SnapshotMetadata{Index: new(uint64(1)), Term: new(uint64(1)), ConfState: conf}}))
+	id, applied, hard = *slot, 1, &pb.HardState{Term: new(uint64(1)), Commit: new(uint64(1))}
 }
 
 // join asks the cluster which id it has given to this slot.

@@ -2,15 +2,17 @@
 mod peers;
 mod store;
 
-use openraft::{BasicNode, ChangeMembers, Config, LogIdOptionExt, Raft, SnapshotPolicy};
+use openraft::async_runtime::WatchReceiver;
+use openraft::{BasicNode, ChangeMembers, Config, LogIdOptionExt, ReadPolicy, SnapshotPolicy};
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, io::Cursor, sync::LazyLock, time::Duration};
-use store::{hash, Log, Machine};
+use std::{collections::BTreeMap, fmt, sync::LazyLock, time::Duration};
+use store::{Log, Machine, hash};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 
 openraft::declare_raft_types!(pub Types: D = Command, R = bool);
 
+type Raft = openraft::Raft<Types, Machine>;
 type Outcome<T> = Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -18,6 +20,12 @@ pub enum Command {
     Put(String, String, Option<String>),
     Append(String, String),
     Delete(String),
+}
+
+impl fmt::Display for Command {
+    fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
+        write!(f, "{self:?}")
+    }
 }
 
 fn option(name: &str) -> &'static str {
@@ -37,14 +45,8 @@ fn member(text: &str) -> Outcome<(u64, BasicNode)> {
 }
 
 /// 307 and 503 are sent only before anything is proposed. An error becomes 500: the outcome is unknown.
-async fn answer(
-    raft: &Raft<Types>,
-    machine: &Machine,
-    method: &str,
-    target: &str,
-    body: String,
-) -> Outcome<(u16, String)> {
-    let metrics = raft.metrics().borrow().clone();
+async fn answer(raft: &Raft, machine: &Machine, method: &str, target: &str, body: String) -> Outcome<(u16, String)> {
+    let metrics = raft.metrics().borrow_watched().clone();
     let members = metrics.membership_config.membership();
     match target {
         "/status" => {
@@ -54,7 +56,7 @@ async fn answer(
             let term = metrics.vote.leader_id.term * 1000 + metrics.vote.leader_id.node_id;
             let status = serde_json::json!({
                 "role": metrics.state, "term": term, "applied": state.applied.index().unwrap_or(0),
-                "digest": digest, "members": {"voters": members.get_joint_config(), "learners": members.learner_ids().collect::<Vec<_>>()},
+                "digest": digest, "members": {"voters": members.get_joint_config(), "learners": members.non_write_voter_ids().collect::<Vec<_>>()},
             });
             return Ok((200, status.to_string()));
         }
@@ -72,7 +74,7 @@ async fn answer(
                 raft.trigger().purge_log(upto.index).await?;
             }
         }
-        "/elect" => raft.trigger().elect().await?,
+        "/elect" => raft.trigger().elect(false).await?,
         _ if !metrics.state.is_leader() => {
             let leader = metrics.current_leader.filter(|id| *id != metrics.id).and_then(|id| members.get_node(&id));
             return Ok(match leader.and_then(|node| node.addr.split_once('/')) {
@@ -101,7 +103,7 @@ async fn answer(
                 "POST" => Command::Append(key, body),
                 "DELETE" => Command::Delete(key),
                 _ => {
-                    raft.ensure_linearizable().await?;
+                    raft.ensure_linearizable(ReadPolicy::ReadIndex).await?;
                     return Ok(machine
                         .state
                         .lock()
@@ -119,7 +121,7 @@ async fn answer(
     Ok((200, String::new()))
 }
 
-async fn serve(raft: Raft<Types>, machine: Machine, mut client: BufReader<TcpStream>) -> Outcome<()> {
+async fn serve(raft: Raft, machine: Machine, mut client: BufReader<TcpStream>) -> Outcome<()> {
     loop {
         let mut head = String::new();
         while !head.ends_with("\r\n\r\n") {
@@ -172,8 +174,8 @@ async fn main() -> Outcome<()> {
             new = peers.accept() => drop(tokio::spawn(peers::serve(raft.clone(), buffered(new?.0)))),
             new = clients.accept() => drop(tokio::spawn(serve(raft.clone(), machine.clone(), buffered(new?.0)))),
             running = changes.changed() => {
-                running.map_err(|_| format!("Raft has stopped: {:?}", raft.metrics().borrow().running_state))?;
-                let now = changes.borrow();
+                running.map_err(|_| format!("Raft has stopped: {:?}", raft.metrics().borrow_watched().running_state))?;
+                let now = changes.borrow_watched();
                 println!("{:?} with vote {}, voters {:?}", now.state, now.vote, now.membership_config.membership().get_joint_config());
             }
         }

@@ -1,23 +1,40 @@
 //! Raft's requests as lines of JSON over TCP, one at a time on each connection.
-use crate::Types;
-use openraft::error::{InstallSnapshotError, RPCError, RaftError, RemoteError, Unreachable};
-use openraft::network::{Backoff, RPCOption};
-use openraft::raft::*;
-use openraft::{BasicNode, RaftNetwork, RaftNetworkFactory};
-use serde::{de::DeserializeOwned, Deserialize, Serialize};
+use crate::store::{Snapshot, SnapshotMeta, Vote};
+use crate::{Raft, Types};
+use openraft::errors::{RPCError, RaftError, ReplicationClosed, StreamingError, Unreachable};
+use openraft::network::RPCOption;
+use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, VoteRequest, VoteResponse};
+use openraft::{BasicNode, RaftNetworkFactory, RaftNetworkV2};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::sync::{Arc, Mutex};
-use std::{collections::HashMap, error::Error, io, time::Duration};
+use std::{collections::HashMap, io};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 
 type Connection = BufReader<TcpStream>;
-type Reply<T, E = RaftError<u64>> = Result<T, RPCError<u64, BasicNode, E>>;
+type Reply<T> = Result<T, RPCError<Types>>;
 
 #[derive(Serialize, Deserialize)]
 enum Request {
     Append(AppendEntriesRequest<Types>),
-    Vote(VoteRequest<u64>),
-    Snapshot(InstallSnapshotRequest<Types>),
+    Vote(VoteRequest<Types>),
+    Snapshot { vote: Vote, meta: SnapshotMeta, data: String },
+}
+
+/// The library leaves the encoding of `AppendResult` to its user.
+#[derive(Serialize, Deserialize)]
+enum Appended {
+    Success,
+    Conflict,
+    HigherVote(Vote),
+}
+
+fn appended(result: AppendResult<Types>) -> Appended {
+    match result {
+        Ok(_) => Appended::Success,
+        Err(AppendError::Conflict { .. }) => Appended::Conflict,
+        Err(AppendError::HigherVote(vote)) => Appended::HigherVote(vote),
+    }
 }
 
 async fn send(to: &mut Connection, message: impl Serialize) -> io::Result<()> {
@@ -30,12 +47,15 @@ async fn receive<T: DeserializeOwned>(from: &mut Connection) -> io::Result<T> {
     Ok(serde_json::from_str(&line)?)
 }
 
-pub async fn serve(raft: Raft<Types>, mut peer: Connection) -> io::Result<()> {
+pub async fn serve(raft: Raft, mut peer: Connection) -> io::Result<()> {
     loop {
         match receive(&mut peer).await? {
-            Request::Append(r) => send(&mut peer, raft.append_entries(r).await).await?,
+            Request::Append(r) => send(&mut peer, raft.append_entries(r).await.map(appended)).await?,
             Request::Vote(r) => send(&mut peer, raft.vote(r).await).await?,
-            Request::Snapshot(r) => send(&mut peer, raft.install_snapshot(r).await).await?,
+            Request::Snapshot { vote, meta, data } => {
+                let installed = raft.install_full_snapshot(vote, Snapshot { meta, snapshot: data }).await;
+                send(&mut peer, installed.map_err(RaftError::<Types>::Fatal)).await?
+            }
         }
     }
 }
@@ -44,16 +64,15 @@ pub async fn serve(raft: Raft<Types>, mut peer: Connection) -> io::Result<()> {
 pub struct Peers(HashMap<String, Arc<Mutex<Vec<Connection>>>>);
 
 pub struct Peer {
-    id: u64,
     address: String,
     idle: Arc<Mutex<Vec<Connection>>>,
 }
 
 impl RaftNetworkFactory<Types> for Peers {
     type Network = Peer;
-    async fn new_client(&mut self, id: u64, node: &BasicNode) -> Peer {
+    async fn new_client(&mut self, _: u64, node: &BasicNode) -> Peer {
         let address = node.addr.split('/').next().unwrap().to_string();
-        Peer { id, idle: self.0.entry(address.clone()).or_default().clone(), address }
+        Peer { idle: self.0.entry(address.clone()).or_default().clone(), address }
     }
 }
 
@@ -70,34 +89,43 @@ impl Peer {
         self.idle.lock().unwrap().push(connection);
         Ok(reply)
     }
-    async fn call<T: DeserializeOwned, E: DeserializeOwned + Error>(&self, request: Request) -> Reply<T, E> {
-        let reply: Result<T, E> = self.exchange(request).await.map_err(|e| {
+    async fn call<T: DeserializeOwned>(&self, request: Request, option: RPCOption) -> Reply<T> {
+        let reply = tokio::time::timeout(option.soft_ttl(), self.exchange(request)).await;
+        let reply: Result<T, RaftError<Types>> = reply.unwrap_or_else(|e| Err(e.into())).map_err(|e| {
             self.idle.lock().unwrap().clear();
             Unreachable::new(&e)
         })?;
-        Ok(reply.map_err(|e| RemoteError::new(self.id, e))?)
+        Ok(reply.map_err(|e| Unreachable::new(&e))?)
     }
 }
 
-impl RaftNetwork<Types> for Peer {
+impl RaftNetworkV2<Types> for Peer {
+    type SnapshotData = String;
     async fn append_entries(
         &mut self,
         r: AppendEntriesRequest<Types>,
-        _: RPCOption,
-    ) -> Reply<AppendEntriesResponse<u64>> {
-        self.call(Request::Append(r)).await
+        option: RPCOption,
+    ) -> Reply<AppendResult<Types>> {
+        let (previous, last) = (r.prev_log_id, r.last_log_id());
+        Ok(match self.call(Request::Append(r), option).await? {
+            Appended::Success => Ok(last),
+            Appended::Conflict => Err(AppendError::Conflict { log_id: previous.unwrap(), hint: None }),
+            Appended::HigherVote(vote) => Err(AppendError::HigherVote(vote)),
+        })
     }
-    async fn vote(&mut self, r: VoteRequest<u64>, _: RPCOption) -> Reply<VoteResponse<u64>> {
-        self.call(Request::Vote(r)).await
+    async fn vote(&mut self, r: VoteRequest<Types>, option: RPCOption) -> Reply<VoteResponse<Types>> {
+        self.call(Request::Vote(r), option).await
     }
-    async fn install_snapshot(
+    async fn full_snapshot(
         &mut self,
-        r: InstallSnapshotRequest<Types>,
-        _: RPCOption,
-    ) -> Reply<InstallSnapshotResponse<u64>, RaftError<u64, InstallSnapshotError>> {
-        self.call(Request::Snapshot(r)).await
-    }
-    fn backoff(&self) -> Backoff {
-        Backoff::new(std::iter::repeat(Duration::from_millis(200)))
+        vote: Vote,
+        Snapshot { meta, snapshot: data }: Snapshot,
+        cancel: impl Future<Output = ReplicationClosed> + Send + 'static,
+        option: RPCOption,
+    ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
+        tokio::select! {
+            reply = self.call(Request::Snapshot { vote, meta, data }, option) => Ok(reply?),
+            closed = cancel => Err(closed.into()),
+        }
     }
 }

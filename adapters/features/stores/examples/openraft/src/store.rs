@@ -1,25 +1,28 @@
 //! A log in one checksummed file, and a state machine in memory with a durable snapshot.
-use crate::{option, Command, Types};
-use openraft::storage::{LogFlushed, RaftLogStorage, RaftStateMachine};
-use openraft::*;
+use crate::{Command, Types, option};
+use futures_util::{Stream, TryStreamExt};
+use openraft::storage::{EntryResponder, IOFlushed, RaftLogStorage, RaftStateMachine};
+use openraft::type_config::alias::{EntryOf, LogIdOf, SnapshotMetaOf, SnapshotOf, StoredMembershipOf, VoteOf};
+use openraft::{EntryPayload, LogIdOptionExt, LogState, RaftLogReader, RaftSnapshotBuilder};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::io::{self, Cursor, Write};
+use std::io::{self, Write};
 use std::sync::{Arc, Mutex};
 use tokio::task::block_in_place;
 
-type Stored<T> = Result<T, StorageError<u64>>;
+type Entry = EntryOf<Types>;
+type LogId = LogIdOf<Types>;
+type Members = StoredMembershipOf<Types>;
+pub type Snapshot = SnapshotOf<Types, String>;
+pub type SnapshotMeta = SnapshotMetaOf<Types>;
+pub type Vote = VoteOf<Types>;
 
 pub fn hash(value: impl Hash) -> String {
     let mut hasher = DefaultHasher::new();
     value.hash(&mut hasher);
     format!("{:016x}", hasher.finish())
-}
-
-fn disk<T>(work: impl FnOnce() -> io::Result<T>) -> Stored<T> {
-    block_in_place(work).map_err(|e| StorageIOError::write(&e).into())
 }
 
 fn read(name: &str) -> io::Result<Vec<u8>> {
@@ -39,9 +42,9 @@ fn replace(name: &str, bytes: &[u8]) -> io::Result<File> {
 #[derive(Serialize, Deserialize)]
 enum Record {
     All(Content),
-    Vote(Vote<u64>),
-    Committed(Option<LogId<u64>>),
-    Append(Vec<Entry<Types>>),
+    Vote(Vote),
+    Committed(Option<LogId>),
+    Append(Vec<Entry>),
     Truncate(u64),
 }
 
@@ -58,10 +61,10 @@ impl Record {
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct Content {
-    vote: Option<Vote<u64>>,
-    committed: Option<LogId<u64>>,
-    purged: Option<LogId<u64>>,
-    entries: BTreeMap<u64, Entry<Types>>,
+    vote: Option<Vote>,
+    committed: Option<LogId>,
+    purged: Option<LogId>,
+    entries: BTreeMap<u64, Entry>,
 }
 
 impl Content {
@@ -90,15 +93,20 @@ impl Log {
         let file = replace("log", &Record::All(content.clone()).encode())?; // drops a torn tail
         Ok(Log { content: Arc::new(Mutex::new(content)), file: file.into(), machine })
     }
-    fn write(&mut self, record: Record, sync: bool) -> Stored<()> {
-        disk(|| self.file.write_all(&record.encode()).and_then(|_| if sync { self.file.sync_data() } else { Ok(()) }))?;
+    fn write(&mut self, record: Record, sync: bool) -> io::Result<()> {
+        block_in_place(|| {
+            self.file.write_all(&record.encode()).and_then(|_| if sync { self.file.sync_data() } else { Ok(()) })
+        })?;
         Ok(self.content.lock().unwrap().take(record))
     }
 }
 
 impl RaftLogReader<Types> for Log {
-    async fn try_get_log_entries<R: std::ops::RangeBounds<u64>>(&mut self, range: R) -> Stored<Vec<Entry<Types>>> {
+    async fn try_get_log_entries<R: std::ops::RangeBounds<u64>>(&mut self, range: R) -> io::Result<Vec<Entry>> {
         Ok(self.content.lock().unwrap().entries.range(range).map(|(_, e)| e.clone()).collect())
+    }
+    async fn read_vote(&mut self) -> io::Result<Option<Vote>> {
+        Ok(self.content.lock().unwrap().vote)
     }
 }
 
@@ -107,34 +115,31 @@ impl RaftLogStorage<Types> for Log {
     async fn get_log_reader(&mut self) -> Log {
         self.clone()
     }
-    async fn get_log_state(&mut self) -> Stored<LogState<Types>> {
+    async fn get_log_state(&mut self) -> io::Result<LogState<Types>> {
         let content = self.content.lock().unwrap();
         let last = content.entries.values().next_back().map(|e| e.log_id);
         Ok(LogState { last_purged_log_id: content.purged, last_log_id: last.or(content.purged) })
     }
-    async fn save_vote(&mut self, vote: &Vote<u64>) -> Stored<()> {
+    async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
         self.write(Record::Vote(*vote), true)
     }
-    async fn read_vote(&mut self) -> Stored<Option<Vote<u64>>> {
-        Ok(self.content.lock().unwrap().vote)
-    }
-    async fn save_committed(&mut self, id: Option<LogId<u64>>) -> Stored<()> {
+    async fn save_committed(&mut self, id: Option<LogId>) -> io::Result<()> {
         match option("committed") {
             "off" => Ok(()),
             how => self.write(Record::Committed(id), how == "synced"),
         }
     }
-    async fn read_committed(&mut self) -> Stored<Option<LogId<u64>>> {
+    async fn read_committed(&mut self) -> io::Result<Option<LogId>> {
         Ok(self.content.lock().unwrap().committed)
     }
-    async fn append<I: IntoIterator<Item = Entry<Types>>>(&mut self, new: I, done: LogFlushed<Types>) -> Stored<()> {
+    async fn append<I: IntoIterator<Item = Entry>>(&mut self, new: I, done: IOFlushed<Types>) -> io::Result<()> {
         self.write(Record::Append(new.into_iter().collect()), true)?;
-        Ok(done.log_io_completed(Ok(())))
+        Ok(done.io_completed(Ok(())))
     }
-    async fn truncate(&mut self, since: LogId<u64>) -> Stored<()> {
-        self.write(Record::Truncate(since.index), true)
+    async fn truncate_after(&mut self, last: Option<LogId>) -> io::Result<()> {
+        self.write(Record::Truncate(last.next_index()), true)
     }
-    async fn purge(&mut self, upto: LogId<u64>) -> Stored<()> {
+    async fn purge(&mut self, upto: LogId) -> io::Result<()> {
         // The library may ask for this while the snapshot that covers the entries is still being installed.
         while option("purge") == "after-snapshot"
             && block_in_place(|| self.machine.saved.lock().unwrap().applied) < Some(upto)
@@ -145,7 +150,7 @@ impl RaftLogStorage<Types> for Log {
         content.entries = content.entries.split_off(&(upto.index + 1));
         content.purged = Some(upto);
         let record = Record::All(content);
-        self.file = disk(|| replace("log", &record.encode()))?.into();
+        self.file = block_in_place(|| replace("log", &record.encode()))?.into();
         println!("purged the log up to {}", upto.index);
         Ok(self.content.lock().unwrap().take(record))
     }
@@ -153,17 +158,17 @@ impl RaftLogStorage<Types> for Log {
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct State {
-    pub applied: Option<LogId<u64>>,
-    pub members: StoredMembership<u64, BasicNode>,
+    pub applied: Option<LogId>,
+    pub members: Members,
     pub data: BTreeMap<String, String>,
 }
 
 impl State {
-    fn apply(&mut self, entry: Entry<Types>) -> bool {
+    fn apply(&mut self, entry: Entry) -> bool {
         self.applied = Some(entry.log_id);
         match entry.payload {
             EntryPayload::Blank => {}
-            EntryPayload::Membership(m) => self.members = StoredMembership::new(self.applied, m),
+            EntryPayload::Membership(m) => self.members = Members::new(self.applied, m),
             EntryPayload::Normal(command) => match command {
                 Command::Put(key, _, Some(expected)) if self.data.get(&key) != Some(&expected) => return false,
                 Command::Put(key, value, _) => drop(self.data.insert(key, value)),
@@ -173,14 +178,9 @@ impl State {
         }
         true
     }
-    fn snapshot(&self) -> Snapshot<Types> {
-        let bytes = serde_json::to_vec(self).unwrap();
-        let meta = SnapshotMeta {
-            last_log_id: self.applied,
-            last_membership: self.members.clone(),
-            snapshot_id: hash(&bytes),
-        };
-        Snapshot { meta, snapshot: Box::new(Cursor::new(bytes)) }
+    fn snapshot(&self) -> Snapshot {
+        let meta = SnapshotMeta { last_log_id: self.applied, last_membership: self.members.clone() };
+        Snapshot { meta, snapshot: serde_json::to_string(self).unwrap() }
     }
 }
 
@@ -197,8 +197,8 @@ impl Machine {
         Ok(Machine { state: Arc::new(Mutex::new(state.clone())), saved: Arc::new(Mutex::new(state)) })
     }
     /// Building and installing can overlap: the older snapshot never replaces the newer.
-    fn save(&self, state: &State) -> Stored<()> {
-        disk(|| {
+    fn save(&self, state: &State) -> io::Result<()> {
+        block_in_place(|| {
             let mut saved = self.saved.lock().unwrap();
             if state.applied > saved.applied {
                 replace("snapshot", &serde_json::to_vec(state)?)?;
@@ -210,7 +210,8 @@ impl Machine {
 }
 
 impl RaftSnapshotBuilder<Types> for Machine {
-    async fn build_snapshot(&mut self) -> Stored<Snapshot<Types>> {
+    type SnapshotData = String;
+    async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
         let state = self.state.lock().unwrap().clone();
         self.save(&state)?;
         println!("built a snapshot at {:?}", state.applied.index());
@@ -219,24 +220,29 @@ impl RaftSnapshotBuilder<Types> for Machine {
 }
 
 impl RaftStateMachine<Types> for Machine {
+    type SnapshotData = String;
     type SnapshotBuilder = Machine;
     async fn get_snapshot_builder(&mut self) -> Machine {
         self.clone()
     }
-    async fn applied_state(&mut self) -> Stored<(Option<LogId<u64>>, StoredMembership<u64, BasicNode>)> {
+    async fn applied_state(&mut self) -> io::Result<(Option<LogId>, Members)> {
         let state = self.state.lock().unwrap();
         Ok((state.applied, state.members.clone()))
     }
-    async fn apply<I: IntoIterator<Item = Entry<Types>>>(&mut self, entries: I) -> Stored<Vec<bool>> {
-        let mut state = self.state.lock().unwrap();
-        Ok(entries.into_iter().map(|e| state.apply(e)).collect())
+    async fn apply<S>(&mut self, mut entries: S) -> io::Result<()>
+    where
+        S: Stream<Item = io::Result<EntryResponder<Types>>> + Unpin,
+    {
+        while let Some((entry, responder)) = entries.try_next().await? {
+            let is_done = self.state.lock().unwrap().apply(entry);
+            if let Some(responder) = responder {
+                responder.send(is_done);
+            }
+        }
+        Ok(())
     }
-    async fn begin_receiving_snapshot(&mut self) -> Stored<Box<Cursor<Vec<u8>>>> {
-        Ok(Box::default())
-    }
-    async fn install_snapshot(&mut self, _: &SnapshotMeta<u64, BasicNode>, bytes: Box<Cursor<Vec<u8>>>) -> Stored<()> {
-        let state: State =
-            serde_json::from_slice(bytes.get_ref()).map_err(|e| StorageIOError::read_snapshot(None, &e))?;
+    async fn install_snapshot(&mut self, _: &SnapshotMeta, json: String) -> io::Result<()> {
+        let state: State = serde_json::from_str(&json)?;
         println!("installing a snapshot at {:?}", state.applied.index());
         self.save(&state).inspect_err(|error| {
             // The library cannot stop on this error while its call of `purge` waits for the snapshot.
@@ -247,7 +253,7 @@ impl RaftStateMachine<Types> for Machine {
         })?;
         Ok(*self.state.lock().unwrap() = state)
     }
-    async fn get_current_snapshot(&mut self) -> Stored<Option<Snapshot<Types>>> {
+    async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot>> {
         let saved = block_in_place(|| self.saved.lock().unwrap().clone());
         Ok(saved.applied.map(|_| saved.snapshot()))
     }

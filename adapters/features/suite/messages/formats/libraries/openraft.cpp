@@ -1,4 +1,4 @@
-// The requests of openraft 0.9 as adapters/features/stores/examples/openraft sends them: lines of JSON, answered in order.
+// The requests of openraft as adapters/features/stores/examples/openraft sends them: lines of JSON, answered in order.
 //
 // openraft may elect several leaders in a term, and orders them by their node ids. So what Raft calls a term is the
 // pair of both, and it is reported as one number: term 3 of node 2 is 3002. The log begins at index 0.
@@ -73,12 +73,13 @@ class OpenraftReader final : public Reader {
     if (!value.is_map() || value.as_map().size() != 1) unreadable(unknown_format);
     const auto& [name, fields] = value.as_map().front();
     RaftMessage meaning = openraft_request(name.as_text(), fields);
-    open_.push_back(
-        {++calls_, std::string(name.as_text()), meaning.kind, meaning.term, fields.get("done") == Value(true)});
+    // openraft 0.9 sends a snapshot in chunks.
+    const bool is_last = fields.get("done") != Value(false);
+    open_.push_back({++calls_, std::string(name.as_text()), meaning.kind, meaning.term, name == "Snapshot" && is_last});
     check_open_calls(open_.size());
     WireMessage message = call_message(calls_, name.as_text(), std::move(meaning));
     message.is_first_chunk = !fields.get("offset").is_integer() || fields.get("offset").as_integer() == 0;
-    message.is_last_chunk = fields.get("done") != Value(false);
+    message.is_last_chunk = is_last;
     return message;
   }
 
