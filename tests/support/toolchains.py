@@ -8,7 +8,7 @@ import subprocess
 import sys
 import tempfile
 
-PROGRAMS = ('c++', 'cc', 'go', 'java', 'javac', 'mvn', 'node', 'npm')
+PROGRAMS = ('c++', 'cc', 'cmake', 'cpack', 'ctest', 'g++', 'gcc', 'go', 'java', 'javac', 'mvn', 'node', 'npm')
 SYSTEM_PATH = '/usr/sbin:/usr/bin:/sbin:/bin'
 
 
