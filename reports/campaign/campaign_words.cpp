@@ -196,11 +196,18 @@ std::string findings_phrase(const CampaignReport& report, std::size_t findings) 
          share(matched, matched == 1 ? "matching a known issue" : "matching known issues");
 }
 
+bool has_had_faults(const CampaignReport& report) {
+  const auto counted_faults = std::ranges::find(report.properties, "faults", &Property::id);
+  if (counted_faults != report.properties.end() && counted_faults->count > 0) return true;
+  return std::ranges::any_of(report.coverage.faults, [](const auto& kind) { return kind.second.bit > 0; });
+}
+
 // It says how much was tried, since that is all that a result without findings means.
 std::string passing_headline(const CampaignReport& report) {
   const std::string effort = report.hunt ? time_text(report.seconds) : counted(campaign_counts(report).done, "run");
-  if (report.findings.empty()) return "✓ No finding in " + effort;
-  return fmt::format("✓ No new finding in {}, and {} known", effort, report.findings.size());
+  const std::string_view faults = has_had_faults(report) ? "" : " without faults";
+  if (report.findings.empty()) return fmt::format("✓ No finding in {}{}", effort, faults);
+  return fmt::format("✓ No new finding in {}{}, and {} known", effort, faults, report.findings.size());
 }
 
 std::string unknown_headline(const CampaignReport& report) {

@@ -63,7 +63,8 @@ int exit_code(const OutcomeFlags& flags) {
 }
 
 int exit_code(const RunOutcome& outcome) {
-  return exit_code(OutcomeFlags{.is_interrupted = outcome.is_interrupted,
+  // A run that was broken off is judged on what it recorded. Unlike a campaign, it cannot be resumed.
+  return exit_code(OutcomeFlags{.is_interrupted = outcome.is_interrupted && outcome.findings.empty(),
                                 .has_finding = !outcome.findings.empty(),
                                 .has_harness_error = !outcome.harness_error.empty(),
                                 .is_undecided = !outcome.unknown_reason.empty()});

@@ -1,6 +1,6 @@
 # Campaigns from outside: killed, divided, interrupted, on a full disk; and every template of adapters/cli/ci executed.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-foreach(case killed interrupted replaced told remembered shards full_disk versions)
+foreach(case killed interrupted replaced told shards full_disk versions)
   add_test(NAME campaigns.${case} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/campaign_test.py $<TARGET_FILE:faultline> ${case})
   set_tests_properties(campaigns.${case} PROPERTIES TIMEOUT 600 PROCESSORS 2 SKIP_RETURN_CODE 77)
 endforeach()

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Campaigns that are killed, interrupted, divided and short of disk give the result of one that was left alone.
 
-usage: campaign_test.py FAULTLINE killed|interrupted|replaced|told|remembered|shards|full_disk|versions
+usage: campaign_test.py FAULTLINE killed|interrupted|replaced|told|shards|full_disk|versions
 """
 import atexit
 import json
@@ -169,47 +169,6 @@ seeds = "1..20"
     assert found['examples'][0] in page.read_text()
 
 
-def remembered(bench):
-    """A live failure that was proved when the campaign died is not run again: it might not come."""
-    bench.campaign = bench.folder / 'live.toml'
-    bench.campaign.write_text("""name = "live"
-[budget]
-parallel = 1
-shrink-live = "20s"
-[targets.bad]
-reads = "local"
-keys = 1
-time-limit = "6s"
-operation-timeout = "1s"
-[matrix]
-target = "bad"
-nemesis = "partition"
-seeds = "1..40"
-""")
-    process = bench.start('campaign', bench.campaign, '--out', 'live')
-    deadline = time.monotonic() + LIMIT
-    while not (proved := list((bench.folder / 'live' / 'runs').glob('*/proved.jsonl'))):
-        assert time.monotonic() < deadline and process.poll() is None, process.communicate()[0]
-        time.sleep(0.02)
-    process.kill()
-    process.communicate()
-    run = proved[0].parent.name
-    directory = json.loads(proved[0].read_text())['measured']['directory']
-    while bench.children('live'):
-        assert time.monotonic() < deadline, 'children outlived the campaign'
-        time.sleep(0.05)
-    assert run not in bench.lines('live')
-    process = bench.start('campaign', bench.campaign, '--out', 'live')
-    while run not in bench.lines('live'):
-        assert time.monotonic() < deadline and process.poll() is None, process.communicate()[0]
-        time.sleep(0.05)
-    process.send_signal(signal.SIGINT)
-    said = process.communicate(timeout=LIMIT)[0].decode()
-    line = next(line for line in (bench.folder / 'live' / 'results.jsonl').read_text().splitlines() if f'"{run}"' in line)
-    assert json.loads(line)['measured']['directory'] == directory, (line, directory, said)
-    assert json.loads(line)['outcome'] == 'invalid' and not proved[0].exists(), line
-
-
 def shards(bench):
     code, whole, _ = bench.whole()
     order = random.Random(7)
@@ -300,8 +259,7 @@ def versions(bench):
 
 def main():
     bench = Bench(sys.argv[1])
-    {'killed': killed, 'interrupted': interrupted, 'replaced': replaced, 'told': told, 'remembered': remembered,
-     'shards': shards, 'full_disk': full_disk, 'versions': versions}[sys.argv[2]](bench)
+    {'killed': killed, 'interrupted': interrupted, 'replaced': replaced, 'told': told, 'shards': shards, 'full_disk': full_disk, 'versions': versions}[sys.argv[2]](bench)
     problems = consistent_campaigns.problems(bench.folder)
     assert not problems, problems
     shutil.rmtree(bench.folder)

@@ -428,7 +428,7 @@ TEST(FaultBands, ForeignNotesAreTakenAsTheyAre) {
 TEST(Story, ExitCodesFollowTheEndingAndTheVerdict) {
   const std::map<std::string, int> wanted{
       {"stale-read", 1},     {"valid", 0}, {"unknown", 2},       {"vacuous", 2},
-      {"harness", 3},        {"empty", 2}, {"interrupted", 130}, {"interrupted-invalid", 130},
+      {"harness", 3},        {"empty", 2}, {"interrupted", 130}, {"interrupted-invalid", 1},
       {"not-checked-yet", 2}};
   for (const auto& [name, code] : wanted) EXPECT_EQ(exit_code(samples::named(name).input), code) << name;
 }

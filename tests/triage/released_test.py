@@ -1,7 +1,7 @@
 """What earlier versions stored keeps working.
 
 released/ has a hunt and a campaign of the store by version 0.1, without their runs and pages. released/0.2 has a bundle, a regression
-test and a campaign history by commit 0b0b26db.
+test and a campaign history by commit 0b0b26db. released/unnamed-faults is a campaign of raftd by commit c4b767be.
 """
 import json
 import shutil
@@ -42,8 +42,8 @@ class Released(WithStore):
         result = json.loads(self.sh('faultline campaign matrix.toml --out tonight --history nights --json', 1))
         self.assertEqual(result['new'], 0, result)
         self.assertIn('the lease has expired', result['findings'][-1]['cause'])
-        self.write('matrix.toml', self.read('matrix.toml') + TABLES)
-        self.sh('faultline campaign matrix.toml --out tonight')
+        self.write('tonight/campaign.toml', self.read('matrix.toml') + TABLES)
+        self.sh('faultline merge tonight')
 
     def test_slow_its_hunt_resumes_under_the_same_ids(self):
         for budget in (20, 60, 180):
@@ -67,5 +67,5 @@ class Released(WithStore):
     def test_the_findings_of_0_2_are_not_new_and_its_causes_accept_them(self):
         result = json.loads(self.sh('faultline campaign matrix.toml --out tonight --history 0.2/nights --json', 1))
         self.assertEqual(result['new'], 0, result)
-        self.write('matrix.toml', self.read('matrix.toml') + self.read('0.2/known.toml'))
-        self.sh('faultline campaign matrix.toml --out tonight')
+        self.write('tonight/campaign.toml', self.read('matrix.toml') + self.read('0.2/known.toml'))
+        self.sh('faultline merge tonight')

@@ -1,5 +1,6 @@
 // faultline check: judges histories recorded anywhere.
 #include <faultline/durability.hpp>
+#include <faultline/outcome.hpp>
 #include <faultline/tested.hpp>
 
 #include <fmt/format.h>
@@ -86,6 +87,14 @@ void add_observations(ReportInput& input, const Settings& settings) {
 bool was_run_with_program(const std::filesystem::path& history) {
   const auto options = read_file(history.parent_path() / "run.toml");
   return options && options.value().find("\nmodel-program = ") != std::string::npos;
+}
+
+bool is_of_unfinished_run(const std::filesystem::path& history) {
+  std::error_code ignored;
+  const std::filesystem::path run = history.parent_path();
+  if (history.filename() != "history.jsonl" || !std::filesystem::exists(run / "run.toml", ignored)) return false;
+  const auto verdict = read_file(run / "verdict.json");
+  return !verdict || read_outcome(verdict.value()).is_interrupted;
 }
 
 // A run's history is checked as the run checked it. Its model program is started only for the run's directory, not for
@@ -219,6 +228,8 @@ Result<Checked> check_one(std::vector<std::string> paths, const Settings& given,
   input.time_limit = limits.time;
   input.memory_limit = limits.memory;
   if (const auto added = add_properties_of_program(input, given, console); !added) return added.error();
+  if (is_of_unfinished_run(path))
+    input.unchecked.emplace_back("the rest of the run: it was broken off or has not ended, so this history is partial");
   reports::add_broken_rules(input);
   if (interrupts() > 0) input.ending = Ending::interrupted;
   name_requested_files(settings, input);

@@ -114,7 +114,7 @@ int run_and_print(Settings settings, const Schedule* schedule, Console& console,
   const PageOpener opener(settings.flag("open"));
   const auto run = execute(prepared.value(), settings, schedule, console);
   const int code = run ? print_run(run.value(), opener, console, afterword) : fail(run.error(), console);
-  return config.is_deterministic && interrupts() > 0 ? interrupted_exit : code;
+  return config.is_deterministic && interrupts() > 0 && code != invalid_exit ? interrupted_exit : code;
 }
 
 }  // namespace

@@ -11,6 +11,7 @@
 
 #include "adapters/live/leftovers/mounts.hpp"
 #include "adapters/platform/read_file.hpp"
+#include "attempt.hpp"
 #include "ledger/run_options.hpp"
 
 namespace faultline::campaign {
@@ -84,15 +85,14 @@ CampaignEngine::CampaignEngine(const Matrix& matrix, const Shard& shard, Campaig
       parallel_(parallel_of(matrix.budget)),
       improving_(matrix.budget, parallel_.all),
       pace_(pace),
-      tally_(matrix, folder.header().began.substr(0, 10), folder.path().string()) {
+      tally_(matrix, folder.header().began.substr(0, 10), folder.path().string()),
+      retention_(matrix, tally_, folder.path(), estimate_campaign(matrix, shard, &folder, pace).working_bytes) {
   for (const RunSpec& run : matrix.runs) {
     if (!shard.takes(run.index)) continue;
     ++of_all_;
     if (folder.done(run.index)) continue;
     (matrix.simulated(run) ? simulated_ : live_).push_back(&run);
   }
-  working_bytes_ = estimate_campaign(matrix, shard, &folder, pace).working_bytes;
-  kept_bytes_ = folder_bytes(folder.path() / "runs");
 }
 
 CampaignEngine::End CampaignEngine::run() {
@@ -111,6 +111,15 @@ CampaignEngine::End CampaignEngine::run() {
     publish();
   }
   End end{pool_.end(), proved()};
+  // This process may have stopped before it came to a failure that an earlier one has left.
+  std::vector<const RunSpec*> unfinished(live_.begin(), live_.end());
+  for (const Job& job : jobs_) {
+    if (job.record.outcome != Outcome::invalid) unfinished.push_back(job.spec);
+  }
+  for (const RunSpec* run : unfinished) {
+    if (auto failure = unlisted_failure(matrix_, *run, folder_.path())) end.proved.push_back(std::move(*failure));
+  }
+  std::ranges::sort(end.proved, {}, &Record::index);
   if (end.stopped.empty()) end.stopped = out_of_time_;
   // Each guest keeps one core busy.
   if (in_guests.count() > 0 && end.stopped.empty())
@@ -145,10 +154,6 @@ void CampaignEngine::begin(const RunSpec& spec) {
   job.began = watch_.elapsed();
   job.began_ms = now_ms();
   running_live_ += matrix_.simulated(spec) ? 0 : 1;
-  if (recall(job)) {
-    if (!begin_shrink(job)) finish(job);
-    return;
-  }
   const auto then = [this, &job](EndedRun ended) {
     if (!after_run(job, std::move(ended))) finish(job);
   };
@@ -167,7 +172,6 @@ bool CampaignEngine::after_run(Job& job, EndedRun ended) {
   job.directory = ended.directory.string();
   if (job.record.outcome != Outcome::invalid || job.spec->canary != none) return false;
   tell_failure(job);
-  remember(job);
   return matrix_.budget.candidates > 0 && begin_shrink(job);
 }
 
@@ -186,8 +190,6 @@ bool CampaignEngine::after_step(Job& job, const EndedJob& ended) {
   return after_version(job, ended);
 }
 
-bool CampaignEngine::room() const { return free_bytes(folder_.path()) > 2 * working_bytes_; }
-
 // Their commands are left out, since those name the files that are about to be deleted.
 void CampaignEngine::keep_summary(const fs::path& run, const fs::path& to) {
   if (const auto summary = read_file(run / "summary.md"))
@@ -199,20 +201,12 @@ void CampaignEngine::keep_summary(const fs::path& run, const fs::path& to) {
   (void)write_file(to / "verdict.json", verdict.dump(2) + "\n").ok();
 }
 
-// Failures and retried runs keep everything, as long as there is room; what is expected may take half of it. What passed keeps its summary.
+// Of a run that is not kept whole, the summary remains.
 void CampaignEngine::keep(Job& job) {
   std::error_code ignored;
   const fs::path base = folder_.path() / "runs" / job.spec->id;
   (void)live::remove_tree(job.folder / "versions").ok();
-  const bool failed = job.record.outcome != Outcome::valid && !job.record.vacuous;
-  const bool expected = job.spec->canary != none || tally_.is_known(job.record);
-  const std::uint64_t bytes = folder_bytes(base);
-  const std::uint64_t most = expected ? matrix_.budget.disk / 2 : matrix_.budget.disk;
-  const bool has_new_excuse = add_excused_causes(excused_causes_, job.record);
-  const bool whole =
-      (failed || job.record.measured.attempts > 1 || has_new_excuse) && kept_bytes_ + bytes <= most && room();
-  if (whole) {
-    kept_bytes_ += bytes;
+  if (retention_.keeps(job.record)) {
     const fs::path kept = job.directory.empty() ? job.folder : fs::path(job.directory);
     job.record.measured.directory = kept.lexically_relative(folder_.path()).string();
     return;
@@ -239,7 +233,6 @@ void CampaignEngine::finish(Job& job) {
   keep(job);
   if (auto written = folder_.append(job.record); !written) return pool_.fail_with(written.error());
   has_news_ = has_news_ || (job.record.outcome == Outcome::invalid && job.spec->canary == none);
-  forget(job);
   running_live_ -= matrix_.simulated(*job.spec) ? 0 : 1;
   jobs_.remove_if([finished = &job](const Job& one) { return &one == finished; });
 }

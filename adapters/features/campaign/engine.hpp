@@ -27,6 +27,7 @@
 #include "ledger/record.hpp"
 #include "ledger/shard.hpp"
 #include "ledger/tally.hpp"
+#include "retention.hpp"
 #include "run_job.hpp"
 
 namespace faultline::campaign {
@@ -103,21 +104,16 @@ class CampaignEngine {
   bool begin_version(Job& job);
   bool start_version(Job& job);
   bool after_version(Job& job, const EndedJob& ended);
-  // Records and removes the job. After the pool has stopped it stays, to be done anew when the campaign resumes.
+  // Records and removes the job. After the pool has stopped it stays, and the campaign takes it up when it resumes.
   void finish(Job& job);
   void keep(Job& job);
   static void keep_summary(const std::filesystem::path& run, const std::filesystem::path& to);
-  // A live failure may never come again: it is on the disk before it is made smaller, and a campaign that goes on begins with that.
-  void remember(const Job& job);
-  bool recall(Job& job);
-  void forget(const Job& job);
   void tell_failure(const Job& job);
   [[nodiscard]] std::vector<Record> proved() const;
   void publish();
   // What making failures smaller may still take.
   [[nodiscard]] Duration time_to_improve() const;
   void tell();
-  [[nodiscard]] bool room() const;
 
   const Matrix& matrix_;
   CampaignFolder& folder_;
@@ -131,10 +127,9 @@ class CampaignEngine {
   std::size_t running_live_ = 0, of_all_ = 0, failed_ = 0;
   Mean mean_live_, mean_simulated_;
   Pace pace_;
-  std::uint64_t kept_bytes_ = 0, working_bytes_ = 0;
   FindingTally tally_;
-  std::set<std::string> excused_causes_;  // of the runs that were kept
-  std::set<std::string> told_;            // the ids of the findings that were printed
+  Retention retention_;
+  std::set<std::string> told_;  // the ids of the findings that were printed
   // Some are not on the page yet. The first page is written at once, so that a killed campaign leaves its junit.xml.
   bool has_news_ = true;
   Duration page_written_{}, next_page_{};

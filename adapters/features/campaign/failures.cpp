@@ -1,4 +1,4 @@
-// What follows a failure: it is told and kept, then made smaller, as long as there is time for that.
+// What follows a failure: it is told, then made smaller, as long as there is time for that.
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "adapters/platform/read_file.hpp"
+#include "attempt.hpp"
 #include "engine.hpp"
 #include "ledger/run_options.hpp"
 #include "reports/finding_title.hpp"
@@ -22,10 +23,6 @@ constexpr Duration worthwhile = std::chrono::seconds(1);
 
 std::string duration_words(Duration d) {
   return fmt::format("{}ms", std::chrono::duration_cast<std::chrono::milliseconds>(d).count());
-}
-
-fs::path proved_file(const CampaignFolder& folder, const RunSpec& run) {
-  return folder.path() / "runs" / run.id / "proved.jsonl";
 }
 
 }  // namespace
@@ -45,35 +42,6 @@ void CampaignEngine::tell_failure(const Job& job) {
       console_.log(text);
     }
   }
-}
-
-// Simulated ones fail again whenever they are run.
-void CampaignEngine::remember(const Job& job) {
-  if (matrix_.simulated(*job.spec) || job.directory.empty()) return;
-  Record record = job.record;
-  record.measured.directory = fs::path(job.directory).lexically_relative(folder_.path()).string();
-  (void)write_file(proved_file(folder_, *job.spec), to_line(record, true)).ok();  // else it is run anew
-}
-
-bool CampaignEngine::recall(Job& job) {
-  if (matrix_.simulated(*job.spec)) return false;
-  const auto line = read_file(proved_file(folder_, *job.spec));
-  auto record = line ? record_from(line.value()) : Result<Record>(line.error());
-  if (!record || record.value().index != job.spec->index || record.value().run != job.spec->id) return false;
-  job.record = std::move(record).value();
-  job.directory = (folder_.path() / std::exchange(job.record.measured.directory, "")).string();
-  const fs::path base = folder_.path() / "runs" / job.spec->id;
-  const fs::path inside = fs::path(job.directory).lexically_relative(base);
-  std::error_code ignored;
-  if (inside.empty() || !fs::is_directory(job.directory, ignored)) return false;
-  job.folder = base / *inside.begin();
-  tell_failure(job);
-  return true;
-}
-
-void CampaignEngine::forget(const Job& job) {
-  std::error_code ignored;
-  fs::remove(proved_file(folder_, *job.spec), ignored);
 }
 
 bool CampaignEngine::begin_shrink(Job& job) {
@@ -140,7 +108,7 @@ bool CampaignEngine::start_version(Job& job) {
   job.allowed = needed;
   const std::string& path = versions[job.probe].path;
   const bool searched = fs::is_directory(path, ignored);
-  std::vector<std::string> words = command_of(matrix_, without_idle_keys(*job.spec));
+  std::vector<std::string> words = command_of(matrix_, without_idle_keys(with_seed_of(job.directory, *job.spec)));
   words.insert(words.end(), {"--out", (job.folder / "versions").string()});
   ChildCommand command = own_command(std::move(words));
   if (searched) {

@@ -31,8 +31,8 @@ Result<ResultsHeader> read_header(const fs::path& path, const std::string& line)
   if (!object.is_object() || object.value("schema", 0) != 1 || !object.contains("plan"))
     return Error::bad_input(fmt::format("{}:1: this is not the results file of a campaign", path.string()),
                             "name another directory");
-  return ResultsHeader{object.value("plan", ""), object.value("shard", ""), object.value("began", ""),
-                       object.value("tested", ""), object.value("commit", "")};
+  return ResultsHeader{object.value("plan", ""),   object.value("shard", ""),  object.value("began", ""),
+                       object.value("tested", ""), object.value("commit", ""), object.value("id", std::uint32_t{0})};
 }
 
 Result<void> write_all(int file, const fs::path& path, std::string_view bytes) {
@@ -50,6 +50,7 @@ Result<void> write_all(int file, const fs::path& path, std::string_view bytes) {
 
 void ResultsHeader::add_shard(const ResultsHeader& other) {
   matrix = other.matrix;
+  id += other.id;
   if (began.empty() || other.began < began) began = other.began;
   if (commit.find(other.commit) == std::string::npos) commit += (commit.empty() ? "" : " and ") + other.commit;
 }
@@ -59,6 +60,7 @@ std::string results_header(const ResultsHeader& header, const std::string& name)
       {"schema", 1}, {"campaign", name}, {"plan", header.matrix}, {"shard", header.shard}, {"began", header.began}};
   if (!header.tested.empty()) object["tested"] = header.tested;
   if (!header.commit.empty()) object["commit"] = header.commit;
+  if (header.id != 0) object["id"] = header.id;
   return object.dump() + "\n";
 }
 
@@ -128,7 +130,8 @@ Result<CampaignFolder> CampaignFolder::open(const fs::path& path, const Matrix& 
   if (::ftruncate(folder.file_.get(), static_cast<off_t>(folder.size_)) != 0)
     return cannot(results, "truncate its incomplete last line");
   if (folder.size_ == 0) {
-    folder.header_ = {matrix.hash, shard.text(), utc, matrix.tested, matrix.commit};
+    folder.header_ = {matrix.hash,   shard.text(),  utc,
+                      matrix.tested, matrix.commit, static_cast<std::uint32_t>(random_seed())};
     if (auto copied = write_file(path / "campaign.toml", toml); !copied) return copied.error();
     const std::string line = results_header(folder.header_, matrix.name);
     if (auto written = write_all(folder.file_.get(), results, line); !written) {
@@ -169,6 +172,19 @@ Result<void> CampaignFolder::append(const Record& record) {
   done_[record.index] = true;
   ++count_;
   return {};
+}
+
+fs::path new_directory_in(const fs::path& parent, const std::string& name) {
+  fs::path directory = parent / name;
+  std::error_code ignored;
+  for (int n = 2; fs::exists(directory, ignored); ++n) directory = parent / fmt::format("{}.{}", name, n);
+  return directory;
+}
+
+Error stale_pass_in(const CampaignFolder& folder) {
+  return Error::bad_input(fmt::format("{}: its runs were done at {}, and say nothing about the system now",
+                                      folder.path().string(), folder.header().began),
+                          "name another directory with --out; `faultline merge` shows the stored result");
 }
 
 std::uint64_t folder_bytes(const fs::path& folder) {

@@ -4,7 +4,7 @@
 //   runs/ID/…       run directories, of failures whole, of live runs that passed verdict and summary
 //   index.html  campaign.json  junit.xml  summary.md  annotations.txt    written at every end, and anew by `merge`
 //
-// The same command again goes on: what is done stays, whatever else is in runs/ is of a run that did not finish and is run anew. A last
+// The same command again goes on: what is done stays, whatever else is in runs/ is of a run that did not finish (run_job.hpp). A last
 // line without end was cut by a crash and is taken away. One campaign at a time may work in a folder (a lock on results.jsonl).
 #pragma once
 
@@ -28,6 +28,7 @@ struct ResultsHeader {
   std::string matrix, shard, began;  // hash; "2/4" or empty; "2026-11-20 02:14:06 UTC"
   std::string tested = {};           // see Matrix; empty in what earlier versions and `merge` wrote
   std::string commit = {};           // see Matrix
+  std::uint32_t id = 0;              // random, to tell apart nights that begin in one second; 0 in earlier versions
 
   // For the header of a merged campaign.
   void add_shard(const ResultsHeader& other);
@@ -77,6 +78,11 @@ class CampaignFolder {
   Descriptor file_;
   std::uint64_t size_ = 0;
 };
+
+// A path that does not exist yet, although another campaign may have begun in the same second.
+std::filesystem::path new_directory_in(const std::filesystem::path& parent, const std::string& name);
+// The refusal to pass again without a run. The system may have changed in ways that Matrix::tested does not show.
+Error stale_pass_in(const CampaignFolder& folder);
 
 std::uint64_t folder_bytes(const std::filesystem::path& folder);
 std::uint64_t free_bytes(const std::filesystem::path& folder);

@@ -59,6 +59,18 @@ bool JobPool::wait() {
   return true;
 }
 
+bool JobPool::wait_for_orphan(const std::filesystem::path& directory) {
+  constexpr Duration longest_teardown = std::chrono::minutes(3);
+  const Stopwatch watch;
+  for (pass_on_interrupts(); !has_stopped() && TimedChild::is_writing_to(directory); pass_on_interrupts()) {
+    if (watch.elapsed() > longest_teardown)
+      fail_with(Error::environment(directory.string() + ": a run of the earlier campaign is still working there",
+                                   "wait for it, or end it; the same command resumes"));
+    wait_for_any({}, std::chrono::milliseconds(50));
+  }
+  return !has_stopped();
+}
+
 // Each interrupt is passed on, because a second one makes a run skip its check.
 void JobPool::pass_on_interrupts() {
   if (interrupts() == interrupts_seen_) return;

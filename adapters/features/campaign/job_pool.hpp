@@ -39,6 +39,9 @@ class JobPool {
   // Waits for a moment, and finishes the jobs that have ended. Returns false if there was no job to wait for.
   bool wait();
 
+  // Waits until no job of an earlier process has this directory for its output. Returns false if the pool has stopped.
+  bool wait_for_orphan(const std::filesystem::path& directory);
+
   // A run that breaks on a full disk says nothing about the system, so the pool fails if less space is free.
   bool require_space(const std::filesystem::path& directory, std::uint64_t bytes);
   // Stops all jobs, and takes no more. The first error is kept.

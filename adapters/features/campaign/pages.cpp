@@ -10,6 +10,7 @@
 
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
+#include "ledger/advice.hpp"
 #include "ledger/findings_table.hpp"
 #include "ledger/lost_faults.hpp"
 #include "ledger/run_options.hpp"
@@ -68,7 +69,8 @@ Result<void> write_pages(const fs::path& out, const Matrix& matrix, const Campai
   return first_problem;
 }
 
-Result<void> write_to_history(const CampaignPages& pages, const CampaignReport& report, const Times& times) {
+Result<void> write_to_history(const CampaignPages& pages, const CampaignReport& report, const Times& times,
+                              std::uint32_t id) {
   const fs::path folder = pages.history;
   PastCampaign past = past_of(report);
   if (pages.record_tests) pages.record_tests(past, report.comparison.value_or(Comparison()));
@@ -77,7 +79,8 @@ Result<void> write_to_history(const CampaignPages& pages, const CampaignReport& 
   if (times.live_runs > 0) past.seconds_beside_live = times.beside_live / static_cast<double>(times.live_runs);
   std::error_code error;
   fs::create_directories(folder, error);
-  return write_file(folder / fmt::format("{}-{}.json", compact(report.utc), report.name), to_json(past));
+  const std::string own = id == 0 ? "" : fmt::format("-{:08x}", id);
+  return write_file(folder / fmt::format("{}{}-{}.json", compact(report.utc), own, report.name), to_json(past));
 }
 
 }  // namespace
@@ -188,6 +191,7 @@ Result<CampaignReport> write_campaign_pages(const Matrix& matrix, const std::vec
   report.stopped = pages.stopped;
   report.tool = tool_versions();
   if (pages.amend) pages.amend(report);
+  if (!pages.takes_options_of_run) advise_keys(report);
   const bool remembers = !pages.history.empty() && pages.shard.whole();
   reports::CampaignExtras extras{.pictures = stored_pictures(report, pages.out, pages.renew_run),
                                  .written_in = report.folder};
@@ -208,7 +212,7 @@ Result<CampaignReport> write_campaign_pages(const Matrix& matrix, const std::vec
   };
   note(write_pages(pages.out, matrix, report, extras, lines));
   if (const std::string table = findings.markdown(); !table.empty()) note(write_file(pages.out / "findings.md", table));
-  if (remembers && !pages.interrupted && !pages.going_on) note(write_to_history(pages, report, times));
+  if (remembers && !pages.interrupted && !pages.going_on) note(write_to_history(pages, report, times, header.id));
   if (!pages.going_on) note(link_reports_to_index(pages.out));
   return report;
 }

@@ -47,6 +47,7 @@ struct CampaignPages {
   std::function<void(PastCampaign&, const Comparison&)> record_tests = {};
   RenewRun renew_run = {};
   std::set<std::string> lost_faults = {};  // that a hunt's tests show, also against nights that stored no faults
+  bool takes_options_of_run = false;       // The command does, so the advice of its runs holds for it too.
 };
 
 // One line of one part. Runs that several parts have done count once; bad input: they differ in what must be the same.

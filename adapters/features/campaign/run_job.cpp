@@ -6,6 +6,7 @@
 
 #include "adapters/live/leftovers/mounts.hpp"
 #include "adapters/platform/spelling.hpp"
+#include "attempt.hpp"
 
 namespace faultline::campaign {
 namespace {
@@ -37,9 +38,10 @@ ChildLimit limit_of(const Matrix& matrix, const RunJob& job) {
 Record record_of(const Matrix& matrix, const RunJob& job, const EndedJob& ended, const Measured& so_far) {
   const RunSpec& run = job.spec;
   Record record = read_outcome(matrix, run, ended.end.exit_code, ended.child.printed());
-  if (ended.child.was_late() && !is_past_deadline(job)) {
+  if (record.outcome == Outcome::invalid) {
+    if (run.options.contains("system")) record.measured.system = path_from_here(run.options.at("system"));
+  } else if (ended.child.was_late() && !is_past_deadline(job)) {
     record.outcome = Outcome::broken;
-    record.findings.clear();
     record.sentence = fmt::format("it took longer than {} (budget.run)", to_text(matrix.budget.run));
   } else if (ended.end.signal != 0) {
     record.outcome = Outcome::broken;
@@ -54,52 +56,118 @@ Record record_of(const Matrix& matrix, const RunJob& job, const EndedJob& ended,
   measured.earlier = so_far.earlier;
   measured.began_ms = so_far.began_ms;
   measured.ended_ms = now_ms();
-  if (!record.findings.empty() && run.options.contains("system"))
-    measured.system = path_from_here(run.options.at("system"));
   return record;
 }
 
-bool start_attempt(JobPool& pool, const Matrix& matrix, const RunJob& job, const Measured& so_far) {
-  // A run that outlives the process that began it may still write to its directory, so no name is used twice.
-  fs::path attempt;
-  std::error_code ignored;
-  for (int number = 1; attempt.empty() || fs::exists(attempt, ignored); ++number)
-    attempt = job.campaign / "runs" / job.spec.id / std::to_string(number);
+// Where the check of a broken attempt prints.
+fs::path check_directory_of(const fs::path& attempt) { return attempt / "check"; }
 
-  const auto finish = [&pool, &matrix, job, so_far, attempt](const EndedJob& ended) {
-    Record record = record_of(matrix, job, ended, so_far);
-    const bool is_broken = record.outcome == Outcome::broken;
-    if (is_broken) pool.require_space(job.campaign, job.disk_bytes);
-    const bool is_wanted =
-        record.outcome == Outcome::invalid || (job.reports_interrupted_run && pool.end().interrupted);
-    if (pool.end().failure || (pool.has_stopped() && !is_wanted)) {
-      (void)live::remove_tree(attempt.parent_path()).ok();  // it shows nothing, and is only in the way
-      return;
-    }
-    // Options that were refused would be refused again.
-    const bool may_succeed = ended.end.exit_code != 64 && (job.retries_late_run || !ended.child.was_late());
-    const bool has_met_deadline = is_past_deadline(job) && (is_broken || ended.child.was_late());
-    if (is_broken && may_succeed && !has_met_deadline && !pool.has_stopped() &&
-        record.measured.attempts <= matrix.budget.retries) {
-      record.measured.earlier = clip(record.sentence, 400);
-      start_attempt(pool, matrix, job, record.measured);
-      return;
-    }
-    std::error_code no_link;
-    fs::remove(attempt / "latest", no_link);  // a link is of no use in an artifact store
-    const std::string directory = record.printed_directory;
-    job.then({std::move(record), attempt, directory, has_met_deadline});
+// An attempt that was broken off has checked its history only briefly, or not at all, so `report` does that now.
+void judge_attempt(JobPool& pool, const Matrix& matrix, const RunJob& job, const fs::path& attempt,
+                   const std::function<void(RecordedAttempt)>& then) {
+  constexpr Duration usual_check = std::chrono::minutes(2);
+  RecordedAttempt recorded = read_attempt(matrix, job.spec, attempt);
+  const auto read_again = [&matrix, spec = job.spec, attempt, then](const EndedJob&) {
+    then(read_attempt(matrix, spec, attempt));
   };
-  return pool.start(command_for(matrix, job, attempt), attempt, limit_of(matrix, job), finish);
+  const bool is_being_checked =
+      recorded.is_unchecked && pool.start(own_command({"report", recorded.run.string()}), check_directory_of(attempt),
+                                          matrix.budget.run + usual_check, read_again);
+  if (!is_being_checked) then(std::move(recorded));
+}
+
+void report_run(const RunJob& job, EndedRun ended) {
+  std::error_code no_link;
+  fs::remove(ended.attempt / "latest", no_link);  // a link is of no use in an artifact store
+  ended.directory = ended.record.printed_directory;
+  job.then(std::move(ended));
+}
+
+void start_attempt(JobPool& pool, const Matrix& matrix, const RunJob& job, const Measured& so_far);
+
+// Reports the run, repeats it, or leaves it to the process that resumes.
+void settle_attempt(JobPool& pool, const Matrix& matrix, const RunJob& job, EndedRun ended, bool may_succeed,
+                    RecordedAttempt recorded) {
+  Record& record = ended.record;
+  if (recorded.failure) {
+    Measured& measured = record.measured;
+    const Measured& of_verdict = recorded.failure->measured;
+    measured.system = of_verdict.system;
+    measured.seconds_check = of_verdict.seconds_check;
+    measured.peak_rss_bytes = of_verdict.peak_rss_bytes;
+    recorded.failure->measured = measured;
+    record = std::move(*recorded.failure);
+  }
+  if (record.outcome == Outcome::invalid) return report_run(job, std::move(ended));
+  const bool is_broken = record.outcome == Outcome::broken;
+  if (is_broken) pool.require_space(job.campaign, job.disk_bytes);
+  const bool is_wanted = job.reports_interrupted_run && pool.end().interrupted && !pool.end().failure;
+  if (pool.has_stopped() && !is_wanted) {
+    if (!recorded.is_unchecked) (void)live::remove_tree(ended.attempt.parent_path()).ok();
+    return;
+  }
+  if (recorded.is_unchecked) {
+    record.sentence += "; its history could not be checked";
+  } else if (is_broken && may_succeed && !ended.has_met_deadline && !pool.has_stopped() &&
+             record.measured.attempts <= matrix.budget.retries) {
+    record.measured.earlier = clip(record.sentence, 400);
+    return start_attempt(pool, matrix, job, record.measured);
+  }
+  report_run(job, std::move(ended));
+}
+
+void start_attempt(JobPool& pool, const Matrix& matrix, const RunJob& job, const Measured& so_far) {
+  const fs::path attempt =
+      job.campaign / "runs" / job.spec.id / std::to_string(attempts_of(job.campaign, job.spec).size() + 1);
+  const auto finish = [&pool, &matrix, job, so_far, attempt](const EndedJob& child) {
+    EndedRun ended{.record = record_of(matrix, job, child, so_far), .attempt = attempt, .directory = {}};
+    const bool is_broken = ended.record.outcome == Outcome::broken;
+    ended.has_met_deadline = is_past_deadline(job) && (is_broken || child.child.was_late());
+    // Options that were refused would be refused again.
+    const bool may_succeed = child.end.exit_code != 64 && (job.retries_late_run || !child.child.was_late());
+    const auto settle = [&pool, &matrix, job, ended, may_succeed](RecordedAttempt recorded) {
+      settle_attempt(pool, matrix, job, ended, may_succeed, std::move(recorded));
+    };
+    if (ended.record.outcome == Outcome::invalid) return settle(read_attempt(matrix, job.spec, attempt));
+    if (!is_broken) return settle({});
+    judge_attempt(pool, matrix, job, attempt, settle);
+  };
+  pool.start(command_for(matrix, job, attempt), attempt, limit_of(matrix, job), finish);
+}
+
+// Only the last attempt can have a finding, since the others were repeated. `otherwise` is called if it has none.
+void judge_leftovers(JobPool& pool, const Matrix& matrix, const RunJob& job, const std::function<void()>& otherwise) {
+  const std::vector<fs::path> attempts = attempts_of(job.campaign, job.spec);
+  if (attempts.empty()) return otherwise();
+  const fs::path& last = attempts.back();
+  // A run outlives a campaign that was killed, to tear its cluster down and to write its verdict.
+  if (!pool.wait_for_orphan(last) || !pool.wait_for_orphan(check_directory_of(last))) return;
+  judge_attempt(pool, matrix, job, last, [&pool, job, last, otherwise](RecordedAttempt recorded) {
+    if (recorded.failure)
+      return report_run(job, {.record = std::move(*recorded.failure), .attempt = last, .directory = {}});
+    if (pool.has_stopped()) return;
+    if (!recorded.is_unchecked) {
+      (void)live::remove_tree(last.parent_path()).ok();
+      return otherwise();
+    }
+    Record record{.index = job.spec.index, .run = job.spec.id};
+    record.sentence = "it was broken off, and its history could not be checked";
+    record.printed_directory = recorded.run.string();
+    report_run(job, {.record = std::move(record), .attempt = last, .directory = {}});
+  });
 }
 
 }  // namespace
 
-bool start_run(JobPool& pool, const Matrix& matrix, const RunJob& job) {
-  // What a dead process has left here belongs to a run that never finished.
-  (void)live::remove_tree(job.campaign / "runs" / job.spec.id).ok();
-  if (!pool.require_space(job.campaign, job.disk_bytes)) return false;
-  return start_attempt(pool, matrix, job, {.attempts = 0, .began_ms = now_ms()});
+void start_run(JobPool& pool, const Matrix& matrix, const RunJob& job) {
+  judge_leftovers(pool, matrix, job, [&pool, &matrix, job] {
+    if (pool.require_space(job.campaign, job.disk_bytes))
+      start_attempt(pool, matrix, job, {.attempts = 0, .began_ms = now_ms()});
+  });
+}
+
+void recover_run(JobPool& pool, const Matrix& matrix, const RunJob& job) {
+  judge_leftovers(pool, matrix, job, [] {});
 }
 
 }  // namespace faultline::campaign

@@ -1,6 +1,7 @@
 // One run of a campaign or hunt as a job of a JobPool, with its retries.
 //
-// A run that the harness could not finish is tried again; a violation never is. Each attempt has a directory of its own,
+// A finding is final. However an attempt ends, by an overrun, a signal or the death of its campaign, it is judged on what it
+// recorded. It is repeated or deleted only once that is known to have no finding. Each attempt has a directory of its own,
 // runs/ID/N, so the logs of a broken one remain.
 #pragma once
 
@@ -35,7 +36,10 @@ struct RunJob {
   std::function<void(EndedRun)> then;
 };
 
-// Returns false if the pool has stopped. REQUIRES: `matrix` outlives the job.
-bool start_run(JobPool& pool, const Matrix& matrix, const RunJob& job);
+// Judges the attempts that an earlier process has left, and starts the run unless one of them decides it. `then` may be
+// called before this returns. REQUIRES: `matrix` outlives the job.
+void start_run(JobPool& pool, const Matrix& matrix, const RunJob& job);
+// The same without starting it: if no attempt decides the run, they are deleted, and `then` is not called.
+void recover_run(JobPool& pool, const Matrix& matrix, const RunJob& job);
 
 }  // namespace faultline::campaign

@@ -1,10 +1,14 @@
 #include "timed_child.hpp"
 
+#include <fcntl.h>
 #include <signal.h>
+#include <sys/file.h>
 
 #include <array>
+#include <cerrno>
 
 #include "adapters/platform/read_file.hpp"
+#include "history/base/descriptor.hpp"
 
 namespace faultline::campaign {
 
@@ -14,6 +18,11 @@ Result<TimedChild> TimedChild::start(ChildCommand command, const std::filesystem
   auto child = Child::start(command);
   if (!child) return child.error();
   return TimedChild(std::move(child).value(), directory, limit, command.ends_at_once);
+}
+
+bool TimedChild::is_writing_to(const std::filesystem::path& directory) {
+  const Descriptor output(::open((directory / "printed.json").c_str(), O_RDONLY | O_CLOEXEC));
+  return output && ::flock(output.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }
 
 std::optional<ChildEnd> TimedChild::poll() {

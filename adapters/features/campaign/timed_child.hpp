@@ -18,6 +18,9 @@ class TimedChild {
   // `command` needs no files: they are printed.json and said.txt in `directory`.
   static Result<TimedChild> start(ChildCommand command, const std::filesystem::path& directory, ChildLimit limit);
 
+  // Whether a child that was started with this directory is still alive, also one of another process.
+  static bool is_writing_to(const std::filesystem::path& directory);
+
   // Past the limit the child is asked to end, and then killed. Does not wait.
   std::optional<ChildEnd> poll();
   // Asks it to end.

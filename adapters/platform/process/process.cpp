@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <sys/file.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -33,6 +34,8 @@ Result<Descriptor> created(const std::filesystem::path& path) {
 Result<Child> Child::start(const ChildCommand& command) {
   const auto out = created(command.out);
   if (!out) return out.error();
+  // The child inherits the lock, which shows that it is alive even after this process has died.
+  ::flock(out.value().get(), LOCK_EX | LOCK_NB);
   const auto err = created(command.err);
   if (!err) return err.error();
   const Descriptor nothing(::open("/dev/null", O_RDONLY | O_CLOEXEC));

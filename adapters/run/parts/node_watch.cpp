@@ -1,5 +1,8 @@
+#include <faultline/live/daemon.hpp>
 #include <faultline/raft_invariants.hpp>
 #include <faultline/text.hpp>
+
+#include <csignal>
 
 #include "adapters/live/secrets/masking.hpp"
 #include "history/base/phrases.hpp"
@@ -7,6 +10,16 @@
 
 namespace faultline::runner {
 namespace {
+
+// A service manager or a CI runner that cancels a job signals all of its processes, and so the nodes too.
+bool has_obeyed_interrupt(const SystemEvent& event) {
+  const auto ended_by = [&](int signal) {
+    return event.what.starts_with(live::end_by_signal(signal)) ||
+           event.what == "exited with status " + std::to_string(128 + signal);
+  };
+  return interrupts() > 0 && event.kind == SystemEvent::Kind::exited && event.excuse.empty() &&
+         (ended_by(SIGTERM) || ended_by(SIGINT) || event.what == "exited with status 0");
+}
 
 class NodeWatch final : public RunPart {
  public:
@@ -16,7 +29,8 @@ class NodeWatch final : public RunPart {
     std::vector<Event> notes;
     std::vector<SystemEvent> events = run_.target.take_events(now);
     if (run_.take_other_events) std::ranges::move(run_.take_other_events(now), std::back_inserter(events));
-    for (const SystemEvent& event : events) {
+    for (SystemEvent& event : events) {
+      if (has_obeyed_interrupt(event)) event.excuse = "the run was being interrupted";
       notes.push_back(to_note(live::mask_event(event)));
       notes.back().time = now;
       const bool breaks_invariant = event.kind == SystemEvent::Kind::status && !invariants_.add(event).empty();

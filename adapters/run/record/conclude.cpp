@@ -195,7 +195,8 @@ FinishedRun conclude_run(const RunConfig& config, const RunDirectory& directory,
   input.observed = observed_findings(*history, analyses_of(config.workload, config.check.consistency));
   name_differing_keys(*history, input.observed);
   add_fault_evidence(config, input);
-  if (!broke) write_unchecked(directory, input, console);
+  // Those files would let `report` take an interrupted run for a whole one.
+  if (!broke && !was_interrupted) write_unchecked(directory, input, console);
   if (is_abandoned) input.ending = Ending::interrupted;
   const auto certificate =
       is_abandoned ? std::nullopt : check_history(config, input, was_interrupted, console, progress);

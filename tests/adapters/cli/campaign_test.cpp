@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 
+#include "adapters/features/campaign/ledger/advice.hpp"
 #include "adapters/features/campaign/ledger/earlier.hpp"
 #include "adapters/features/campaign/ledger/improving.hpp"
 #include "adapters/features/campaign/ledger/matrix.hpp"
@@ -134,6 +135,24 @@ TEST(CampaignPlan, ATargetByNameHasTheKnownBugsOfEtcdAndThePlanOfEarlierVersions
   const std::string matrix = "[matrix]\ntarget = 'etcd'\nnemesis = 'kill'\nseeds = [1]";
   EXPECT_FALSE(matrix_of(head + "known = 'etcd'\n" + matrix).known.empty());
   EXPECT_EQ(matrix_of(head + matrix).hash, "cebb4236e33f588e");  // as version 0.6.0 has stored it
+}
+
+TEST(CampaignPlan, ALiveMatrixThatNamesNoFaultsHasThoseOfARun) {
+  const Matrix matrix = matrix_of("name = 'x'\nmatrix = { target = ['etcd', 'sim'], seeds = [1] }");
+  EXPECT_FALSE(matrix.runs[0].options.contains("nemesis"));
+  EXPECT_EQ(matrix.runs[1].options.at("nemesis"), "partition,kill,pause");
+}
+
+TEST(CampaignAdvice, NamesKeysThatTheFileAccepts) {
+  EXPECT_EQ(with_keys_for_options("only the wall clock was skewed; add --set nemesis.clock.clock=mono"),
+            "only the wall clock was skewed; in the target's table, add `set.nemesis.clock.clock = \"mono\"`");
+  const Matrix advised = matrix_of(
+      "name = 'x'\nmatrix = { target = 'etcd', seeds = [1] }\n[targets.etcd]\nset.nemesis.clock.clock = \"mono\"");
+  EXPECT_EQ(advised.runs[0].options.at("nemesis.clock.clock"), "mono");
+  EXPECT_EQ(with_keys_for_options("it has no limit; set --max-outage"),
+            "it has no limit; in the target's table, set `max-outage`");
+  for (const char* other : {"etcd refused --nodes", "a host did not answer; run `faultline doctor --heal`"})
+    EXPECT_EQ(with_keys_for_options(other), other);
 }
 
 TEST(CampaignPlan, EveryProblemIsToldAtOnceWithItsPlace) {

@@ -56,6 +56,20 @@ void check_versions(const std::string& path, const Matrix& matrix, std::vector<s
   }
 }
 
+// Every such run would be broken off. A deterministic run's time limit is virtual time.
+Result<std::optional<runner::RunConfig>> possible_in_budget(const Matrix& matrix, const RunSpec& run,
+                                                            Console& console) {
+  auto config = possible(matrix, run, console);
+  // With a command, the time limit only bounds the wait for it.
+  const bool may_end_sooner = run.options.contains("command") || run.options.contains("actions-file");
+  if (!config || !config.value() || config.value()->is_deterministic || may_end_sooner) return config;
+  const Duration time_limit = config.value()->time_limit;
+  if (time_limit < matrix.budget.run) return config;
+  return Error::bad_input(fmt::format("a run with the time-limit {} cannot end within budget.run, which is {}",
+                                      to_text(time_limit), to_text(matrix.budget.run)),
+                          "raise budget.run, or lower time-limit");
+}
+
 // All problems at once; bad input counts before what the machine lacks. Returns the distinct configurations of live runs.
 Result<std::vector<runner::RunConfig>> check_runs(const std::string& path, const Matrix& matrix, Console& console) {
   std::vector<std::string> problems;
@@ -65,7 +79,7 @@ Result<std::vector<runner::RunConfig>> check_runs(const std::string& path, const
   std::set<std::pair<std::size_t, campaign::Options>> asked;  // many seeds share them
   for (const RunSpec& run : matrix.runs) {
     if (!asked.emplace(run.target, run.options).second) continue;
-    const auto fine = possible(matrix, run, console);
+    const auto fine = possible_in_budget(matrix, run, console);
     if (const auto config = fine ? fine.value() : std::nullopt) configs.push_back(*config);
     if (fine) continue;
     const campaign::Subject& target = matrix.targets[run.target];
@@ -107,6 +121,7 @@ class CampaignVerb {
       if (matrix_.budget.total <= Duration())
         return fail(Error::bad_input("--budget must be more than 0s", "try --budget 10m"), console_);
     }
+    if (auto named = require_systems(file, matrix_); !named) return fail(named.error(), console_);
     if (matrix_.hunt && !matrix_.hunt->regressions.empty())
       matrix_.hunt->regressions = beside(file, matrix_.hunt->regressions);
     if (matrix_.hunt) return hunt(std::move(matrix_), toml.value());
@@ -114,7 +129,6 @@ class CampaignVerb {
     if (!shard) return fail(shard.error(), console_);
     shard_ = std::move(shard).value();
     warn_of_expired_failures(matrix_, console_);
-    warn_of_misleading_names(matrix_, console_);
     const auto configs = check_runs(file, matrix_, console_);
     if (auto ready = configs ? prepare_deployments(configs.value()) : configs.error(); !ready)
       return fail(ready.error(), console_);
@@ -252,8 +266,9 @@ class CampaignVerb {
   }
 
   int run(const std::string& toml) {
-    const fs::path out =
-        settings_.given("out") ? fs::path(settings_.text("out")) : fs::path("campaigns") / matrix_.name / utc_compact();
+    const fs::path out = settings_.given("out")
+                             ? fs::path(settings_.text("out"))
+                             : campaign::new_directory_in(fs::path("campaigns") / matrix_.name, utc_compact());
     if (!fs::exists(out)) {
       if (auto enough = check_room(out, estimate_campaign(matrix_, shard_, nullptr, pace_)); !enough)
         return fail(enough.error(), console_);
@@ -262,12 +277,8 @@ class CampaignVerb {
     if (!opened) return fail(opened.error(), console_);
     campaign::CampaignFolder& folder = opened.value();
     const campaign::CampaignEstimate estimated = estimate_campaign(matrix_, shard_, &folder, pace_);
-    const auto has_endpoints = [](const RunSpec& run) { return run.options.contains("endpoints"); };
-    if (folder.done_count() > 0 && estimated.live == 0 && std::ranges::any_of(matrix_.runs, has_endpoints))
-      return fail(Error::bad_input(fmt::format("{}: its runs were done at {}, and say nothing about the cluster now",
-                                               out.string(), folder.header().began),
-                                   "name another directory with --out"),
-                  console_);
+    const auto is_done_live = [&](const RunSpec& run) { return !matrix_.simulated(run) && folder.done(run.index); };
+    const bool is_stale = estimated.live + estimated.simulated == 0 && std::ranges::any_of(matrix_.runs, is_done_live);
     console_.note(fmt::format("campaign {}  {}{}", matrix_.name, out.string(),
                               shard_.whole() ? "" : fmt::format("  shard {} ({})", shard_.text(), shard_.origin)));
     if (folder.done_count() > 0)
@@ -290,9 +301,10 @@ class CampaignVerb {
                                      .stopped = end.stopped,
                                      .proved = std::move(end.proved)});
     if (!report) return fail(report.error(), console_);
+    const int code = campaign::final_exit_code(report.value());
+    if (is_stale && code == 0) return fail(stale_pass_in(folder), console_);
     print_campaign(report.value(), out, console_);
     if (settings_.flag("open")) open_in_browser(out / "index.html", console_);
-    const int code = campaign::final_exit_code(report.value());
     return end.failure && code != 1 ? end.failure->exit_code() : code;
   }
 

@@ -1,12 +1,14 @@
 // faultline merge: one result of many folders, the same whatever the split and the order.
 //
 // The folders are shards of one campaign (or one whole one, whose pages are written anew). results.jsonl of the merged folder has their
-// lines in the order of the matrix; the run directories that were kept are copied, up to the campaign's disk budget.
+// lines in the order of the matrix; the run directories that were kept are copied: those with a finding always, and the others up to
+// the campaign's disk budget.
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "adapters/cli/check/judge.hpp"
+#include "adapters/features/campaign/attempt.hpp"
 #include "adapters/features/campaign/ledger/record.hpp"
 #include "adapters/features/campaign/moved_pages.hpp"
 #include "adapters/features/campaign/pages.hpp"
@@ -32,7 +34,11 @@ Result<campaign::Matrix> plan_in(const fs::path& folder, std::string& toml) {
         "give the directories that `faultline campaign --out` wrote");
   }
   toml = std::move(text).value();
-  return campaign::read_matrix((folder / "campaign.toml").string(), toml);
+  const std::string path = (folder / "campaign.toml").string();
+  auto matrix = campaign::read_matrix(path, toml);
+  if (matrix && (matrix.value().hunt || index_results(folder / "results.jsonl", matrix.value()))) return matrix;
+  auto earlier = campaign::read_matrix(path, toml, campaign::UnnamedFaults::without_clock);
+  return earlier && index_results(folder / "results.jsonl", earlier.value()) ? earlier : matrix;
 }
 
 Result<std::vector<campaign::Part>> parts_of(const std::vector<std::string>& folders, const campaign::Matrix& matrix) {
@@ -52,25 +58,51 @@ Result<std::vector<campaign::Part>> parts_of(const std::vector<std::string>& fol
   return parts;
 }
 
+Result<void> copy_run(const fs::path& campaign, const std::string& id, const fs::path& out) {
+  const fs::path from = campaign / "runs" / id, to = out / "runs" / id;
+  std::error_code error;
+  if (!fs::exists(from, error) || fs::equivalent(from, to, error)) return {};
+  fs::create_directories(to, error);
+  fs::copy(from, to,
+           fs::copy_options::recursive | fs::copy_options::overwrite_existing | fs::copy_options::copy_symlinks, error);
+  if (!error) return {};
+  return Error::environment(fmt::format("{}: cannot copy it: {}", from.string(), error.message()),
+                            "check that there is disk space");
+}
+
 Result<void> copy_kept(const campaign::Matrix& matrix, const std::vector<campaign::Part>& parts,
                        const std::vector<campaign::Placed>& placed, const fs::path& out) {
   std::uint64_t bytes = 0;
   for (const campaign::Placed& one : placed) {
-    const fs::path from = parts[one.part].folder / "runs" / matrix.runs[one.entry.run].id,
-                   to = out / "runs" / matrix.runs[one.entry.run].id;
-    std::error_code error;
-    if (!fs::exists(from, error) || fs::equivalent(from, to, error)) continue;
-    bytes += campaign::folder_bytes(from);
-    if (bytes > matrix.budget.disk) return {};
-    fs::create_directories(to, error);
-    fs::copy(from, to,
-             fs::copy_options::recursive | fs::copy_options::overwrite_existing | fs::copy_options::copy_symlinks,
-             error);
-    if (error)
-      return Error::environment(fmt::format("{}: cannot copy it: {}", from.string(), error.message()),
-                                "check that there is disk space");
+    const campaign::Part& part = parts[one.part];
+    const auto line = line_at(part.results, one.entry);
+    const auto record = line ? campaign::record_from(line.value()) : line.error();
+    if (!record) return record.error();
+    bytes += campaign::folder_bytes(part.folder / "runs" / record.value().run);
+    if (bytes > matrix.budget.disk && record.value().outcome != campaign::Outcome::invalid) continue;
+    if (auto copied = copy_run(part.folder, record.value().run, out); !copied) return copied;
   }
   return {};
+}
+
+// Those of shards that were stopped or killed, in order of the matrix.
+Result<std::vector<campaign::Record>> copy_unlisted_failures(const campaign::Matrix& matrix,
+                                                             const std::vector<campaign::Part>& parts,
+                                                             const std::vector<campaign::Placed>& placed,
+                                                             const fs::path& out) {
+  std::vector<bool> is_taken(matrix.runs.size(), false);
+  for (const campaign::Placed& one : placed) is_taken[one.entry.run] = true;
+  std::vector<campaign::Record> failures;
+  for (const campaign::RunSpec& run : matrix.runs) {
+    for (const campaign::Part& part : parts) {
+      auto failure = is_taken[run.index] ? std::nullopt : unlisted_failure(matrix, run, part.folder);
+      if (!failure) continue;
+      if (auto copied = copy_run(part.folder, run.id, out); !copied) return copied.error();
+      failures.push_back(std::move(*failure));
+      is_taken[run.index] = true;
+    }
+  }
+  return failures;
 }
 
 Result<void> write_results(const campaign::Matrix& matrix, const std::vector<campaign::Part>& parts,
@@ -92,7 +124,7 @@ Result<void> refuse_other(const fs::path& out, const campaign::Matrix& matrix) {
 }
 
 Result<CampaignReport> merge_matrices(const campaign::Matrix& matrix, const std::string& toml,
-                                      const std::vector<std::string>& folders, const campaign::CampaignPages& pages,
+                                      const std::vector<std::string>& folders, campaign::CampaignPages pages,
                                       Console& console) {
   auto parts = parts_of(folders, matrix);
   if (!parts) return parts.error();
@@ -105,6 +137,9 @@ Result<CampaignReport> merge_matrices(const campaign::Matrix& matrix, const std:
                               write_results(matrix, parts.value(), placed.value(), pages.out)}) {
     if (!written) return written.error();
   }
+  auto unlisted = copy_unlisted_failures(matrix, parts.value(), placed.value(), pages.out);
+  if (!unlisted) return unlisted.error();
+  pages.proved = std::move(unlisted).value();
   return write_campaign_pages(matrix, parts.value(), pages, console);
 }
 

@@ -9,7 +9,6 @@
 #include <array>
 #include <cstdlib>
 #include <set>
-#include <span>
 
 #include "adapters/cli/run/configure.hpp"
 #include "adapters/cli/run/features.hpp"
@@ -36,7 +35,9 @@ Result<void> try_logins(const std::vector<runner::RunConfig>& configs) {
 }
 
 Result<Settings> settings_of(const Matrix& matrix, const RunSpec& run) {
-  std::vector<std::string> words = campaign::command_of(matrix, without_idle_keys(run));
+  RunSpec seeded = without_idle_keys(run);
+  seeded.has_fresh_seed = false;  // A configuration needs one, and any will do.
+  std::vector<std::string> words = campaign::command_of(matrix, seeded);
   const VerbSpec& verb = *find_verb(words[0]);
   words.erase(words.begin());
   return Settings::parse(verb, words);
@@ -111,26 +112,27 @@ void warn_of_expired_failures(const Matrix& matrix, Console& console) {
   }
 }
 
-void warn_of_misleading_names(const Matrix& matrix, Console& console) {
+Result<void> require_systems(const std::string& path, const Matrix& matrix) {
   const auto names_no_system = [](const campaign::Options& options) {
     const auto is_given = [&options](const char* option) { return options.contains(option); };
     return std::ranges::none_of(std::array{"target", "system", "endpoints", "inventory", "compose"}, is_given);
   };
-  std::set<std::size_t> with_raftd;
-  if (matrix.hunt && names_no_system(matrix.targets[matrix.hunt->target].options))
-    with_raftd.insert(matrix.hunt->target);
+  std::set<std::size_t> unnamed;
+  if (matrix.hunt && names_no_system(matrix.targets[matrix.hunt->target].options)) unnamed.insert(matrix.hunt->target);
   for (const RunSpec& run : matrix.runs) {
-    if (!matrix.simulated(run) && names_no_system(run.options)) with_raftd.insert(run.target);
+    if (!matrix.simulated(run) && names_no_system(run.options)) unnamed.insert(run.target);
   }
-  for (const std::size_t target : with_raftd) {
-    const std::string name = lower_case(matrix.targets[target].name);
-    for (const live::TargetFacts& other : std::span(target_facts).subspan(1)) {
-      if (name.find(other.name) == std::string::npos) continue;
-      console.note(
-          fmt::format("warning: targets.{} names no system, so it tests raftd; to test {}, add target = \"{}\"",
-                      matrix.targets[target].name, other.name, other.name));
-    }
+  std::vector<std::string> problems;
+  for (const std::size_t index : unnamed) {
+    const campaign::Subject& target = matrix.targets[index];
+    const auto is_meant = [&](const live::TargetFacts& facts) { return lower_case(target.name).contains(facts.name); };
+    const auto meant = std::ranges::find_if(target_facts, is_meant);
+    problems.push_back(
+        fmt::format(R"({}:{}:{}: error: target '{}' names no system; add system = "FILE", or target = "{}")", path,
+                    target.place.line, target.place.column, target.name,
+                    (meant == target_facts.end() ? target_facts.front() : *meant).name));
   }
+  return problems.empty() ? Result<void>() : Error::bad_input(join(problems, "\n"));
 }
 
 Result<campaign::Shard> shard_in(const Settings& settings) {

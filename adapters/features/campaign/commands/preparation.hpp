@@ -19,8 +19,8 @@ Result<void> try_logins(const std::vector<runner::RunConfig>& configs);
 std::string digest_of_tested(const std::vector<runner::RunConfig>& configs);
 // Warns of each [[known]] table whose date has passed.
 void warn_of_expired_failures(const campaign::Matrix& matrix, Console& console);
-// A table such as `targets.etcd-new` tests raftd, unless it names a system.
-void warn_of_misleading_names(const campaign::Matrix& matrix, Console& console);
+// Bad input: a live target with runs names no system. Stored campaigns may have such targets, which meant raftd.
+Result<void> require_systems(const std::string& path, const campaign::Matrix& matrix);
 // By --shard, or by the environment.
 Result<campaign::Shard> shard_in(const Settings& settings);
 

@@ -1,6 +1,6 @@
 // PastCampaign: what earlier campaigns of one name found, from a plain folder with one small JSON file per campaign.
 //
-// The folder may live in a branch of git, in an artefact store, on a share; <utc>-<name>.json sorts by time, files of other campaigns and
+// The folder may live in a branch of git, in an artefact store, on a share; <utc>-<id>-<name>.json sorts by time, files of other campaigns and
 // files that cannot be read are passed over (and named). A campaign's file holds its counts, and of every finding its id and its failing and
 // all runs, so that the next campaign knows what is new, what went away and how often a flaky failure comes. Pure; private to the
 // command line.

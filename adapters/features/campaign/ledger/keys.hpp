@@ -14,7 +14,7 @@ inline constexpr ReferenceRow campaign_keys[] = {
     {"Top level", "budget", "Limits of time, parallelism and disk space"},
     {"Top level", "targets",
      "Named targets, each a table. One with the name of a built-in target, or of a system of the catalogue, means that "
-     "system unless it has `target` or `system`"},
+     "system unless it has `target` or `system`. Any other live target must name its system"},
     {"Top level", "matrix", "Lists whose combinations are the runs. There may be several, as `[[matrix]]`"},
     {"Top level", "canary", "A matrix with a planted bug that has to be found"},
     {"Top level", "finding", "A matrix with a known behaviour that has to be found, and a control"},
@@ -22,7 +22,8 @@ inline constexpr ReferenceRow campaign_keys[] = {
      "Findings that are accepted until a date. `\"etcd\"`, alone or in the list, stands for the known bugs of etcd"},
     {"Top level", "hunt", "Instead of matrices: a hunt, which plans its own runs for `budget.total`"},
     {"[budget]", "run",
-     "The time limit of one run, checking included. A longer run is a harness error. A hunt adds the duration that it "
+     "The time limit of one run, checking included. A longer run is a harness error, unless it has a finding. A hunt "
+     "adds the duration that it "
      "chose for the faults. Default: `\"5m\"`"},
     {"[budget]", "total", "No run starts after this time. Default: no limit; for a hunt, `\"10m\"`"},
     {"[budget]", "parallel", "The number of parallel runs. Default: one per core"},
@@ -33,7 +34,8 @@ inline constexpr ReferenceRow campaign_keys[] = {
      "The time for running a new live failure with fewer faults; `\"0s\"` turns that off. Default: `\"5m\"`"},
     {"[budget]", "candidates",
      "The number of smaller runs to try for one failure; 0 turns shrinking off. Default: 200"},
-    {"[budget]", "disk", "The disk space for the run directories of failures. Default: `\"2GiB\"`"},
+    {"[budget]", "disk",
+     "The disk space for run directories. The first run of each finding is kept even beyond it. Default: `\"2GiB\"`"},
     {"[targets.NAME]", "world",
      "`\"live\"` (the default) or `\"sim\"`. Any option of `faultline run`, or of `faultline sim`, is a key too"},
     {"[targets.NAME]", "versions",
@@ -45,8 +47,11 @@ inline constexpr ReferenceRow campaign_keys[] = {
     {"[matrix]", "workload",
      "Workloads; `\"default\"` is the target's own. Any other option is a key too: a list multiplies the runs, and one "
      "value holds for all"},
-    {"[matrix]", "nemesis", "Fault mixes, as in `[\"partition,kill\", \"none\", \"preset:swarm\", \"default\"]`"},
+    {"[matrix]", "nemesis",
+     "Fault mixes, as in `[\"partition,kill\", \"none\", \"preset:swarm\", \"default\"]`. Default for a live target: "
+     "its own faults"},
     {"[matrix]", "seeds", "A range such as `\"1..20\"`, or a list"},
+    {"[matrix]", "runs", "Instead of `seeds`: the number of live runs of each combination, each with a fresh seed"},
     {"[matrix]", "swarm",
      "Lists from which each run samples by its seed, as in `{ concurrency = [4, 10], nemesis = [\"kill\", \"pause\"] "
      "}`. Each fault group is in or out with even odds"},

@@ -36,7 +36,7 @@ std::string slug(std::string_view text) {
 
 class Expansion {
  public:
-  explicit Expansion(MatrixFile& file) : file_(file), matrix_(file.matrix) {}
+  Expansion(MatrixFile& file, UnnamedFaults unnamed) : file_(file), matrix_(file.matrix), unnamed_(unnamed) {}
 
   void go() {
     for (const Block& block : file_.blocks) expand(block);
@@ -97,6 +97,10 @@ class Expansion {
 
   bool block_fits(const Block& block, const Subject& target) {
     bool fine = true;
+    if (block.has_fresh_seeds && (target.simulated || !block.swarm.empty())) {
+      problem(block.place, "runs: a simulated target and `swarm` need fixed seeds: write seeds = \"1..10\"");
+      fine = false;
+    }
     for (const Item& workload : block.workloads) fine = fits(target, "workload", workload) && fine;
     for (const Item& mix : block.mixes) fine = mix_fits(target, mix) && fine;
     for (const auto& [name, item] : block.fixed) fine = fits(target, name, item) && fine;
@@ -109,17 +113,16 @@ class Expansion {
   }
 
   // A system of the catalogue has a workload and faults of its own, and so has a schedule.
-  static void fill_in(Block& block, const Subject& target) {
+  void fill_in(Block& block, const Subject& target) const {
     const bool is_shipped = target.options.contains("target") && is_in_catalogue(target.options.at("target"));
     const auto is_schedule = [](const auto& entry) { return entry.first == "schedule"; };
     const bool has_schedule = target.options.contains("schedule") || std::ranges::any_of(block.fixed, is_schedule) ||
                               std::ranges::any_of(block.lists, is_schedule);
     if (block.workloads.empty()) block.workloads.push_back({is_shipped ? own_choice : "register", block.place});
+    const bool has_own_faults = is_shipped || has_schedule || target.options.contains("endpoints") ||
+                                (!target.simulated && unnamed_ == UnnamedFaults::of_run);
     if (block.mixes.empty())
-      block.mixes.push_back({is_shipped || has_schedule || target.options.contains("endpoints")
-                                 ? own_choice
-                                 : std::string(usual_faults(target)),
-                             block.place});
+      block.mixes.push_back({has_own_faults ? own_choice : std::string(usual_faults(target)), block.place});
   }
 
   void expand(const Block& written) {
@@ -190,7 +193,8 @@ class Expansion {
                   .cell = number,
                   .canary = cell.canary,
                   .seed = seed,
-                  .options = options};
+                  .options = options,
+                  .has_fresh_seed = block.has_fresh_seeds};
       draw(block, run);
       run.id = fmt::format("{:05}-{}-{}-{}-{}", run.index + 1, target, slug(cell.workload), slug(cell.nemesis), seed);
       std::string key = fmt::format("{} {} {} {} {}", target, cell.workload, cell.nemesis, seed, block.canary);
@@ -249,6 +253,7 @@ class Expansion {
 
   MatrixFile& file_;
   Matrix& matrix_;
+  UnnamedFaults unnamed_;
   std::set<std::pair<std::size_t, std::size_t>> told_;
   std::set<std::string> keys_;
   bool too_many_ = false, twice_ = false;
@@ -266,9 +271,9 @@ Error error_of_problems(std::string_view path, std::vector<Problem> problems) {
 
 }  // namespace
 
-Result<Matrix> read_matrix(std::string_view path, std::string_view bytes) {
+Result<Matrix> read_matrix(std::string_view path, std::string_view bytes, UnnamedFaults unnamed) {
   MatrixFile file = read_matrix_file(path, bytes);
-  Expansion(file).go();
+  Expansion(file, unnamed).go();
   if (file.problems.empty()) return std::move(file.matrix);
   return error_of_problems(path, std::move(file.problems));
 }
@@ -284,8 +289,8 @@ std::vector<std::string> command_of(const Matrix& matrix, const RunSpec& run) {
   const bool simulated = matrix.simulated(run);
   std::vector<std::string> words{simulated ? "sim" : "run"};
   const std::string seed = std::to_string(run.seed);
-  words.insert(words.end(), simulated ? std::initializer_list<std::string>{"--seeds", seed + ".." + seed}
-                                      : std::initializer_list<std::string>{"--seed", seed});
+  if (simulated) words.insert(words.end(), {"--seeds", seed + ".." + seed});
+  if (!simulated && !run.has_fresh_seed) words.insert(words.end(), {"--seed", seed});
   words.insert(words.end(), {"--threads", "1"});
   for (const auto& [name, text] : run.options) {
     const OptionSpec* option = find_option(*find_verb(words[0]), name);

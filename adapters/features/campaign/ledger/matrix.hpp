@@ -75,7 +75,8 @@ struct RunSpec {
   std::size_t target = 0, cell = 0;
   std::size_t canary = none;
   std::uint64_t seed = 0;
-  Options options;  // with workload and nemesis
+  Options options;              // with workload and nemesis
+  bool has_fresh_seed = false;  // The run chooses one, and `seed` is only its number in the cell.
 };
 
 struct Cell {
@@ -109,8 +110,13 @@ struct Matrix {
   [[nodiscard]] bool simulated(const RunSpec& run) const { return targets[run.target].simulated; }
 };
 
+// The faults of a live matrix that names none. Stored plans of earlier versions have partitions, kills and pauses instead of
+// those of `run`.
+enum class UnnamedFaults : std::uint8_t { of_run, without_clock };
+
 // `path` is for messages. Bad input: all problems, one a line.
-Result<Matrix> read_matrix(std::string_view path, std::string_view bytes);
+Result<Matrix> read_matrix(std::string_view path, std::string_view bytes,
+                           UnnamedFaults unnamed = UnnamedFaults::of_run);
 // The tables of a file that is no campaign, for the suite of one target. Errors are as above.
 Result<std::vector<KnownFinding>> read_known_findings(std::string_view path, std::string_view bytes,
                                                       const Subject& tested);

@@ -9,6 +9,7 @@
 #include <array>
 #include <optional>
 #include <set>
+#include <utility>
 
 #include "adapters/platform/toml_table.hpp"
 #include "history/base/parse_number.hpp"
@@ -369,8 +370,10 @@ class Reader {
     } else if (name == "nemesis") {
       if (block.is_control) forget("schedule");
       block.mixes = texts_of(node, name);
-    } else if (name == "seeds") {
+    } else if (name == "seeds" || name == "runs") {
       block.seeds.clear();
+      block.has_fresh_seeds = name == "runs";
+      if (block.has_fresh_seeds) return read_runs(block, node);
       read_seeds(block, node);
     } else if (name == "swarm") {
       block.swarm.clear();
@@ -403,7 +406,9 @@ class Reader {
     }
     if (!table.contains("target"))
       problem(block.place, fmt::format("{}: target is missing: write target = [\"raft\"]", what));
-    if (!table.contains("seeds"))
+    if (table.contains("runs") && (is_expected || table.contains("seeds")))
+      problem(block.place, what + ": runs takes fresh seeds, and suits only a matrix without seeds: remove it");
+    if (!table.contains("seeds") && !table.contains("runs"))
       problem(block.place, fmt::format("{}: seeds is missing: write seeds = \"1..10\"", what));
     if (is_expected && !table.contains("name")) problem(block.place, what + ": no name");
     if (is_expected && !table.contains("expect"))
@@ -435,7 +440,7 @@ class Reader {
       if (is_set_by_campaign(name)) return unknown_option(false, name, place_of(key.source()), false);
       std::set<std::string_view> names{"swarm", "parameters", "set"};
       if (canary) names.insert({"name", "expect"});
-      names.insert("seeds");
+      names.insert({"seeds", "runs"});
       for (const char* verb : {"run", "sim"}) {
         for (const OptionSpec& known : find_verb(verb)->options) {
           if (!is_set_by_campaign(known.name)) names.insert(known.name);
@@ -510,6 +515,13 @@ class Reader {
     if (*last - *first >= most_seeds)
       return problem(place_of(node.source()), fmt::format("seeds = \"{}\": more than {} seeds", view, most_seeds));
     for (std::uint64_t seed = *first; seed <= *last; ++seed) block.seeds.push_back(seed);
+  }
+
+  void read_runs(Block& block, const toml::node& node) {
+    const std::int64_t runs = node.value_exact<std::int64_t>().value_or(0);
+    if (runs < 1 || std::cmp_greater(runs, most_seeds))
+      return problem(place_of(node.source()), fmt::format("runs: expected a whole number from 1 to {}", most_seeds));
+    for (std::uint64_t number = 1; std::cmp_less_equal(number, runs); ++number) block.seeds.push_back(number);
   }
 
   void read_known_list(const toml::node& node) {

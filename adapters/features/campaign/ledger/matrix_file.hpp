@@ -30,6 +30,7 @@ struct Block {
   Lists lists, swarm;
   Canary finding = {};  // its texts alone
   bool is_control = false;
+  bool has_fresh_seeds = false;  // `seeds` only numbers its runs
 };
 
 struct Problem {

@@ -84,6 +84,7 @@ struct Record {
   std::vector<std::string> excused_causes = {};  // of failures of nodes that are no findings
   Regression regression = {};
   std::map<std::string, std::uint64_t> raft_situations = {};  // see MessageSummary
+  bool is_partial = false;  // It has a finding, and was broken off; its sentences store that.
 
   // The classes of its findings, each once.
   [[nodiscard]] std::vector<std::string> classes() const;

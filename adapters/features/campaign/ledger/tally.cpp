@@ -254,6 +254,11 @@ void FindingTally::count(const Record& record, const Sighting& sighting) {
   CampaignFinding& shown = entry.shown;
   shown.follows_skew = finding.follows_skew && (shown.failed == 0 || shown.follows_skew);
   ++shown.failed;
+  // The runs need not end in their order, so the one that was kept may come later.
+  if (shown.page.empty() && !record.measured.directory.empty()) {
+    shown.page = record.measured.directory + "/report.html";
+    shown.repro = repro_of(matrix_, record, finding, directory_);
+  }
   if (shown.cause.empty()) shown.cause = finding.cause;
   std::erase_if(shown.only_with, [&](const std::string& cause) { return !has_cause(record, cause); });
   remember(shown.classes, finding.detector);

@@ -151,8 +151,10 @@ std::string settings_page() {
 }
 
 std::string exit_codes_page() {
-  std::string page = "Of several results, the first in the order 130, 1, 3, 2, 0 counts.\n" +
-                     table_head({"code", "in short", "meaning"});
+  std::string page =
+      "Of several results, the first in the order 130, 1, 3, 2, 0 counts. A single run that has a finding exits with "
+      "1, even if it was interrupted.\n" +
+      table_head({"code", "in short", "meaning"});
   for (const ExitCode& code : exit_codes)
     page += table_row({std::to_string(code.code), std::string(code.name), std::string(code.meaning)});
   return page;

@@ -123,11 +123,7 @@ fs::path directory_of(const campaign::Matrix& matrix, const campaign::Shard& sha
   const fs::path parent = fs::path("hunts") / matrix.name;
   if (const auto unfinished = unfinished_hunt_in(parent, matrix, shard)) return *unfinished;
   const std::string name = utc_compact() + (shard.whole() ? "" : fmt::format("-{}", shard.index + 1));
-  fs::path directory = parent / name;
-  // Another hunt may have begun in the same second.
-  std::error_code ignored;
-  for (int n = 2; fs::exists(directory, ignored); ++n) directory = parent / fmt::format("{}.{}", name, n);
-  return directory;
+  return campaign::new_directory_in(parent, name);
 }
 
 Result<campaign::HuntState> state_in(const fs::path& directory, const campaign::Matrix& matrix,
@@ -146,7 +142,6 @@ int hunt(campaign::Matrix matrix, const std::string& toml, const Settings& setti
   if (settings.given("parallel")) matrix.budget.parallel = settings.number("parallel");
   if (settings.flag("deterministic")) matrix.targets[matrix.hunt->target].options["deterministic"] = "true";
   warn_of_expired_failures(matrix, console);
-  warn_of_misleading_names(matrix, console);
   const auto shard = shard_in(settings);
   const auto regressions = shard ? read_regressions(matrix) : shard.error();
   auto offer = regressions ? offer_of(matrix, regressions.value(), console) : regressions.error();
@@ -177,6 +172,7 @@ int hunt(campaign::Matrix matrix, const std::string& toml, const Settings& setti
                                 .history = settings.given("history") ? settings.text("history") : matrix.history,
                                 .shard = shard.value(),
                                 .going_on = true};
+  pages.takes_options_of_run = settings.arguments().empty();
   matrix.baseline =
       baseline_of(campaign::campaigns_before(folder.value().header().began, pages.history, matrix.name, nullptr));
   const auto names_tests = [](const KnownFinding& table) { return !table.tests.empty(); };
@@ -194,9 +190,11 @@ int hunt(campaign::Matrix matrix, const std::string& toml, const Settings& setti
   pages.stopped = end.stopped;
   const auto report = write_hunt_pages(matrix, state.value(), pages, console);
   if (!report) return fail(report.error(), console);
+  const int code = campaign::final_exit_code(report.value());
+  if (code == 0 && !end.failure && matrix.runs.size() == done.value().size())
+    return fail(stale_pass_in(folder.value()), console);
   print_campaign(report.value(), out, console);
   if (settings.flag("open")) open_in_browser(out / "index.html", console);
-  const int code = campaign::final_exit_code(report.value());
   return end.failure && code != invalid_exit ? end.failure->exit_code() : code;
 }
 

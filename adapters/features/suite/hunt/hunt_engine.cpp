@@ -16,7 +16,7 @@ namespace {
 namespace fs = std::filesystem;
 using std::chrono::minutes;
 
-constexpr std::size_t examples_of_a_finding = 3, most_doubtful_kept = 10, most_broken_in_a_row = 5;
+constexpr std::size_t most_broken_in_a_row = 5;
 
 }  // namespace
 
@@ -28,10 +28,10 @@ HuntEngine::HuntEngine(Matrix& matrix, const std::vector<Record>& done, HuntStat
       console_(console),
       publish_(std::move(publish)),
       tally_(matrix, folder.header().began.substr(0, 10), folder.path().string()),
+      retention_(matrix, tally_, folder.path(), disk_for_a_job),
       planner_(matrix, state, tally_, offer),
       capacity_(offer.most_at_once == 1 ? 1 : matrix.budget.parallel),
-      spent_before_(from_seconds(state.seconds)),
-      kept_bytes_(folder_bytes(folder.path() / "runs")) {
+      spent_before_(from_seconds(state.seconds)) {
   for (const Record& record : done) {
     tally_.add(record);
     planner_.start_settings().add_run(record);
@@ -42,6 +42,7 @@ HuntEngine::HuntEngine(Matrix& matrix, const std::vector<Record>& done, HuntStat
 PoolEnd HuntEngine::run() {
   console_.phase("hunt");
   state_.is_finished = false;
+  recover_runs();
   save();
   for (start_next(); pool_.wait(); start_next()) show_progress();
   state_.is_finished = !pool_.has_stopped();
@@ -97,7 +98,8 @@ void HuntEngine::finish_run(const PlannedRun& planned, EndedRun ended) {
   run_seconds_ += record.measured.seconds;
   run_cpu_seconds_ += record.measured.cpu_seconds;
   state_.cpu_seconds += record.measured.cpu_seconds;
-  if (planned.tests && record.operations == 0 && planner_.walks().give_up_single_node(*planned.tests)) {
+  if (planned.tests && record.operations == 0 && record.findings.empty() &&
+      planner_.walks().give_up_single_node(*planned.tests)) {
     (void)live::remove_tree(folder_.path() / "runs" / planned.spec.id).ok();
     return console_.note("a cluster of one node does not serve, so the hunt leaves that size out");
   }
@@ -132,8 +134,7 @@ void HuntEngine::add_run(const PlannedRun& planned, EndedRun ended) {
       planner_.learn_roles(run);
     }
   }
-  if (adopt_findings(record, directory, landmarks) || is_worth_keeping(record)) {
-    kept_bytes_ += folder_bytes(all_attempts);
+  if (retention_.keeps(record, adopt_findings(record, directory, landmarks))) {
     record.measured.directory = directory.lexically_relative(folder_.path()).string();
   } else if (auto removed = live::remove_tree(all_attempts); !removed) {
     console_.error(removed.error().to_string());
@@ -144,18 +145,6 @@ void HuntEngine::add_run(const PlannedRun& planned, EndedRun ended) {
   }
   tally_.add(record);
   planner_.learn(planned, record, landmarks);
-}
-
-// The first runs of each finding and of each excuse. Half of the disk budget may also go to the runs without a verdict,
-// which nothing but their directories can explain, and to the first that were retried or whose faults had no effect.
-bool HuntEngine::is_worth_keeping(const Record& record) {
-  const auto needs_examples = [&](const Sighting& seen) { return tally_.runs_with(seen.id) < examples_of_a_finding; };
-  if (std::ranges::any_of(tally_.identify(record), needs_examples) || add_excused_causes(excused_causes_, record))
-    return kept_bytes_ < matrix_.budget.disk;
-  if (kept_bytes_ >= matrix_.budget.disk / 2) return false;
-  const bool is_undecided = record.outcome == Outcome::unknown && !record.vacuous;
-  if (is_undecided || record.outcome == Outcome::broken) return true;
-  return (record.vacuous || record.measured.attempts > 1) && doubtful_kept_++ < most_doubtful_kept;
 }
 
 void HuntEngine::save() {

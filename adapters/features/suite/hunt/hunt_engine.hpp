@@ -7,6 +7,7 @@
 
 #include "activity.hpp"
 #include "adapters/features/campaign/job_capacity.hpp"
+#include "adapters/features/campaign/retention.hpp"
 #include "hunt_directory.hpp"
 #include "planner.hpp"
 
@@ -35,7 +36,6 @@ class HuntEngine {
   void finish_run(const PlannedRun& planned, EndedRun ended);
   // Stores and counts a run, and keeps or deletes its directory.
   void add_run(const PlannedRun& planned, EndedRun ended);
-  [[nodiscard]] bool is_worth_keeping(const Record& record);
   void save();
   void show_progress();
 
@@ -49,6 +49,10 @@ class HuntEngine {
   void finish_shrinking(const std::string& id, const std::string& source, const EndedJob& ended);
   // Adds a run of shrinking that had another finding to the hunt's runs, if that finding is new.
   void add_side_finding(const std::filesystem::path& directory);
+  // Judges the runs that were in progress when the hunt was stopped or killed, and adds those with a finding.
+  void recover_runs();
+  // A run that the planner has not chosen, as its verdict.json describes it.
+  [[nodiscard]] RunSpec unplanned_run(const Value& verdict) const;
 
   Matrix& matrix_;
   HuntState& state_;
@@ -56,7 +60,7 @@ class HuntEngine {
   Progress& console_;
   const std::function<void()> publish_;
   FindingTally tally_;
-  std::set<std::string> excused_causes_;  // of the runs that were kept
+  Retention retention_;
   HuntPlanner planner_;
   JobCapacity capacity_;
   const Duration spent_before_;
@@ -65,8 +69,7 @@ class HuntEngine {
   std::map<std::string, Allowance> shrinking_;                    // by id
   std::set<std::pair<std::string, std::string>> failed_bundles_;  // the id and the run
   double run_seconds_ = 0, run_cpu_seconds_ = 0;                  // of the runs that this process has seen end
-  std::size_t runs_ended_ = 0, broken_in_a_row_ = 0, doubtful_kept_ = 0;
-  std::uint64_t kept_bytes_ = 0;
+  std::size_t runs_ended_ = 0, broken_in_a_row_ = 0;
   Duration next_page_{};
   HuntActivity activity_;
   bool has_news_ = false;

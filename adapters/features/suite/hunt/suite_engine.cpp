@@ -25,13 +25,10 @@ constexpr Duration time_to_play_on = std::chrono::seconds(12), longest_overrun =
 constexpr double spare_cores_of_suite = 0.2;
 
 // An interrupted run still checks its history. Returns false if it did not get that far, or had broken by itself.
-bool take_verdict_of_interrupted(Record& record, const std::filesystem::path& run) {
+bool has_passed_so_far(const std::filesystem::path& run) {
   const auto text = read_file(run / "verdict.json");
-  RunOutcome outcome = text ? faultline::read_outcome(text.value()) : RunOutcome();
-  if (!outcome.harness_error.empty()) return false;
-  record.findings = std::move(outcome.findings);
-  record.outcome = record.findings.empty() ? Outcome::valid : Outcome::invalid;
-  return !record.findings.empty() || outcome.history_verdict == VerdictKind::valid;
+  const RunOutcome outcome = text ? faultline::read_outcome(text.value()) : RunOutcome();
+  return outcome.harness_error.empty() && outcome.history_verdict == VerdictKind::valid;
 }
 
 }  // namespace
@@ -102,9 +99,12 @@ void SuiteEngine::finish_run(const RunSpec& spec, const SuiteBatch& batch, Ended
   constexpr std::size_t most_broken = 5, most_kept = 10;
   const std::filesystem::path directory = ended.directory.empty() ? ended.attempt : ended.directory;
   Record& record = ended.record;
-  const bool was_interrupted = ended.has_met_deadline || (pool_.end().interrupted && record.outcome == Outcome::broken);
-  if (was_interrupted && record.outcome == Outcome::broken && !take_verdict_of_interrupted(record, directory))
-    return remove_run(spec);
+  const bool is_broken_off = record.outcome == Outcome::broken || record.is_partial;
+  const bool was_interrupted = ended.has_met_deadline || (pool_.end().interrupted && is_broken_off);
+  if (was_interrupted && record.outcome == Outcome::broken) {
+    if (!has_passed_so_far(directory)) return remove_run(spec);
+    record.outcome = Outcome::valid;
+  }
   const std::optional<Duration> left = budget_left_for(batch);
   const bool may_be_cut_short = left && *left + time_to_play_on <= Duration();
   // Its tests had too little time, which does not make them undecided.

@@ -242,13 +242,6 @@ time-limit = "1s"
         self.assertIn('a hunt of 420 s', self.said)
         self.expect('faultline campaign c.toml --budget 0s', 64, '--budget must be more than 0s')
 
-    def test_a_table_that_only_sounds_like_a_built_in_target_gets_a_warning(self):
-        for plan in ('matrix = { target = "Etcd-new", nemesis = "none", seeds = "1..1" }', 'hunt = { target = "Etcd-new" }'):
-            for keys, is_warned in (('rate = "50/s"', True), ('system = "system.toml"', False)):
-                self.write('c.toml', f'name = "c"\ntargets.Etcd-new = {{ {keys} }}\n{plan}\n')
-                self.sh('faultline campaign c.toml --dry-run')
-                self.assertEqual('targets.Etcd-new names no system, so it tests raftd' in self.said, is_warned, self.said)
-
     def test_junit_says_from_the_start_that_a_campaign_is_unfinished(self):
         self.write('c.toml', 'name = "c"\ntargets.s = { system = "system.toml", time-limit = "20s" }\nmatrix = { target = "s", nemesis = "none", seeds = "1..2" }')
         campaign = self.start('faultline campaign c.toml --parallel 1 --out out', stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL)

@@ -131,4 +131,4 @@ class Cluster(RunningEtcd):
         self.expect(f'{campaign} --shard 1/2', 64, 'cannot be sharded')
         self.expect(f'FAULTLINE_YES=1 {campaign}', 0, '2 runs: 2 passed')
         self.assertRegex(self.read('night/index.html'), r'(?s)\(hold\).*endpoints of ours.*m1:2379.*longest outage')
-        self.expect(campaign, 64, 'say nothing about the cluster now')
+        self.expect(campaign, 64, 'say nothing about the system now')
