@@ -34,6 +34,7 @@ constexpr TitleRow titles_by_kind[] = {
     {"invariant", "The nodes' status contradicts Raft"},
     {"revision", "The revisions in replies contradict each other"},
     {"asserted", "An assertion failed"},
+    {"damaged-reply", "A successful reply had no readable value"},
     {"broken-property", "The model program reported a broken property"},
 
     {"stale-read", "A read returned old data"},

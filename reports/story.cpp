@@ -224,19 +224,14 @@ std::string headline_of(const ReportInput& input, const Finding& finding) {
 std::string node_headline(const Finding& finding) {
   if (finding.is_of_program()) return "✗ Property broken";
   if (finding.detector == broken_rule_class) return "✗ " + broken_rule_title(finding.signature);
-  constexpr std::pair<std::string_view, const char*> headlines[] = {{"crashed", "✗ Node crashed"},
-                                                                    {"no-restart", "✗ Node did not restart"},
-                                                                    {"logged", "✗ Fatal error in a log"},
-                                                                    {"lost-write", "✗ Writes were lost"},
-                                                                    {"diverged", "✗ Replicas diverged"},
-                                                                    {"invariant", "✗ Raft invariant broken"},
-                                                                    {"asserted", "✗ Assertion failed"},
-                                                                    {"stalled", "✗ Did not recover"},
-                                                                    {"revision", "✗ Revisions conflict"},
-                                                                    {"no-failover", "✗ No failover"},
-                                                                    {"outage", "✗ Outage too long"},
-                                                                    {"voters", "✗ Wrong number of voters"},
-                                                                    {"crash-loop", "✗ Member in a crash loop"}};
+  constexpr std::pair<std::string_view, const char*> headlines[] = {
+      {"crashed", "✗ Node crashed"},          {"no-restart", "✗ Node did not restart"},
+      {"logged", "✗ Fatal error in a log"},   {"lost-write", "✗ Writes were lost"},
+      {"diverged", "✗ Replicas diverged"},    {"invariant", "✗ Raft invariant broken"},
+      {"asserted", "✗ Assertion failed"},     {"damaged-reply", "✗ Damaged reply"},
+      {"stalled", "✗ Did not recover"},       {"revision", "✗ Revisions conflict"},
+      {"no-failover", "✗ No failover"},       {"outage", "✗ Outage too long"},
+      {"voters", "✗ Wrong number of voters"}, {"crash-loop", "✗ Member in a crash loop"}};
   const auto found = std::ranges::find(headlines, finding.detector, [](const auto& row) { return row.first; });
   return found != std::end(headlines) ? found->second : "✗ " + capitalised(outside(finding.detector));
 }

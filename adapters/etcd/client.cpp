@@ -2,6 +2,7 @@
 #include <utility>
 
 #include <faultline/assert.hpp>
+#include <faultline/formats.hpp>
 
 #include <faultline/etcd/client.hpp>
 
@@ -48,6 +49,9 @@ awaitable<Exchange> ask_through_gate(std::shared_ptr<Connection> connection,
   }
   if (!is_served) exchange = co_await Connection::ask(connection, request, deadline);
   connection->note_outcome(exchange);
+  // Only a proxy sends a body without a length. If that broke off, the reply is lost and not damaged.
+  if (exchange.may_be_cut && exchange.reply.status == 200 && !parse_json(exchange.reply.body))
+    exchange = {.end = Exchange::End::lost, .error = "the connection was closed before the end of the reply"};
   if (!gate.is_valid(ticket)) co_return Exchange{.end = Exchange::End::lost, .error = ClientGate::closed_text};
   const auto error = options->stops_when_full ? server_error_in(exchange) : std::nullopt;
   if (error && error->message.ends_with("database space exceeded")) gate.stop(space_alarm());

@@ -191,11 +191,12 @@ std::vector<OptionSpec> fault_and_check_options() {
   const Choices live = live_choices();
   return in_sections({
       heading("Faults"),
-      {"nemesis", list, "FAULTS", "partition,kill,pause", "faults to inject", live.packages, usual, hunt_and_suite,
-       free_faults},
+      {"nemesis", list, "FAULTS", "partition,kill,pause,clock", "faults to inject", live.packages, usual,
+       hunt_and_suite, free_faults},
       {"clock-skew", text, "SIZE", "",
        "size of the jumps of clocks, such as 10s; `auto`: 1h at a leader that is cut off, otherwise random; `random`: "
-       "only random faults (default: auto; with --endpoints, steps back of up to 10s)",
+       "only random faults (default: auto if --nemesis is given, otherwise random; with --endpoints, steps back of up "
+       "to 10s)",
        ""},
       {"actions", list, "NAME,…", "",
        "perform only these actions of --actions-file, or of the description, where it adds `actions` to --nemesis", "",
@@ -382,8 +383,11 @@ std::vector<OptionSpec> init_options() {
       {"target", choice, "TARGET", "", "with --ci: test the etcd of the runner's distribution", "etcd", usual},
       {"binary", text, "PROGRAM", "", "with --ci: test this etcd", "", usual},
       {"endpoints", list, "URL,…", "", "with --ci: test a cluster that is already running", "", usual},
-      {"nemesis", list, "FAULTS", "", "with --endpoints: faults to inject over SSH (default: none)",
+      {"nemesis", list, "FAULTS", "", "with --endpoints: faults to inject, over SSH or --via (default: none)",
        "none|partition|clock-skew|kill|pause|packet", usual},
+      {"via", choice, "RUNTIME", "", "with --nemesis: reach members in containers or pods through this program",
+       "docker|podman|kubectl"},
+      {"with", list, "NAME=VALUE,…", "", "parameters of --via", ""},
       {"build", text, "COMMAND", "",
        "with --ci: shell command that builds or fetches the system, run at the top of the repository", "", usual},
       {"package", text, "URL", "",

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include <set>
+
 #include "adapters/live/local/this_machine.hpp"
 #include "record/conclude.hpp"
 #include "targets.hpp"
@@ -70,11 +72,16 @@ Result<void> refuse_missing_faults(const RunConfig& config) {
 }
 
 Result<void> settle_faults_with_hosts(RunConfig& config, const live::Machines& hosts) {
-  for (const std::string& group : config.faults.set_up_for()) {
+  FaultConfig& faults = config.faults;
+  std::set<std::string> groups(faults.optional.begin(), faults.optional.end());
+  groups.insert(faults.set_up_for().begin(), faults.set_up_for().end());
+  for (const std::string& group : groups) {
     const auto can = machines_can_inject(hosts, config, group);
     if (can) continue;
-    if (!config.faults.is_sampled || group != "partition") return refusal_of(request_for(config, group), can.error());
-    config.faults.missing.push_back(missing_fault(group, can.error()));
+    const bool may_be_missing =
+        std::ranges::contains(faults.optional, group) || (faults.is_sampled && group == "partition");
+    if (!may_be_missing) return refusal_of(request_for(config, group), can.error());
+    faults.missing.push_back(missing_fault(group, can.error()));
   }
   return {};
 }

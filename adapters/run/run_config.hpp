@@ -98,6 +98,7 @@ struct FaultConfig {
   std::optional<Duration> clock_skew = {};  // the size of random clock faults, which are then jumps
   bool skews_cut_off_leader = false;        // see ClockSkewOptions
   std::vector<TestGoal> missing = {};       // the groups that the machine cannot inject, and the run does without
+  std::vector<std::string> optional = {};   // the groups that nobody has named, so that remote hosts may lack them
 
   [[nodiscard]] const std::vector<std::string>& set_up_for() const { return prepared.empty() ? packages : prepared; }
   [[nodiscard]] bool has_episodes() const { return schedule && !schedule->episodes.empty(); }

@@ -60,12 +60,25 @@ void discard(const RunDirectory& directory) {
   if (!std::filesystem::exists(latest, ignored)) std::filesystem::remove(latest, ignored);
 }
 
+Result<void> settle_with_hosts(RunConfig& config, const live::Machines& hosts,
+                               const OnMissingFaults& on_missing_faults) {
+  if (auto settled = settle_faults_with_hosts(config, hosts); !settled) return settled;
+  const FaultConfig& faults = config.faults;
+  const auto needed = std::ranges::find_if(faults.missing, [&](const TestGoal& fault) {
+    return faults.has(fault.name) && std::ranges::contains(faults.optional, fault.name);
+  });
+  if (needed == faults.missing.end()) return {};
+  if (on_missing_faults) on_missing_faults(faults.missing);
+  return Error::bad_input(fmt::format("the fault {}: {}", needed->name, needed->reason));
+}
+
 Result<FinishedRun> execute_here(RunConfig config, const RunPlan& plan, const RunDirectory& directory,
-                                 Progress& console, const OnUnseenWrites& on_unseen_writes) {
+                                 Progress& console, const OnUnseenWrites& on_unseen_writes,
+                                 const OnMissingFaults& on_missing_faults) {
   ReportInput input{.source = directory.file("history.jsonl").string(), .utc = utc_text()};
   Result<void> suits_hosts;
   const auto made = make_target(config, directory.path(), [&](const live::Machines& hosts) {
-    suits_hosts = settle_faults_with_hosts(config, hosts);
+    suits_hosts = settle_with_hosts(config, hosts, on_missing_faults);
     return suits_hosts;
   });
   if (!made) return made.error();
@@ -129,14 +142,14 @@ Result<RunPlan> prepare_run(const RunConfig& config, Progress& console) {
 }
 
 Result<FinishedRun> execute_run(const RunConfig& config, const RunPlan& plan, Progress& console,
-                                const OnUnseenWrites& on_unseen_writes) {
+                                const OnUnseenWrites& on_unseen_writes, const OnMissingFaults& on_missing_faults) {
   heal_dead_runs(config, console);
   const auto directory = create_run_directory(config, console);
   if (!directory) return directory.error();
   for (const auto& extension : config.extensions) {
     if (auto elsewhere = extension->execute(config, directory.value(), console)) return std::move(*elsewhere);
   }
-  return execute_here(config, plan, directory.value(), console, on_unseen_writes);
+  return execute_here(config, plan, directory.value(), console, on_unseen_writes, on_missing_faults);
 }
 
 }  // namespace faultline::runner

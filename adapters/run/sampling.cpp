@@ -24,6 +24,12 @@ suite::ClockPromise clock_promise_of(const SystemConfig& system) {
   return {.has_no_lease = true};
 }
 
+bool survives_monotonic_skew(const RunConfig& config) {
+  const suite::ClockPromise promise = clock_promise_of(config.system);
+  const bool checks_leases = are_held(config.workload.objects) || (config.mvcc && config.mvcc->leases);
+  return (promise.has_no_lease || promise.max_drift) && !checks_leases;
+}
+
 Drawing drawing_of(const RunConfig& config) {
   Drawing drawing;
   drawing.clients = config.concurrency;

@@ -53,6 +53,7 @@ constexpr auto properties_of_classes = std::to_array<PropertyWord>({
     {"broken-rule", "messages"},
     {"asserted", "assertions"},
     {"revision", "consistency"},
+    {"damaged-reply", "consistency"},
 });
 
 Property stored_property(const Value& entry) {

@@ -14,6 +14,7 @@
 
 #include "faults.hpp"
 #include "history/base/phrases.hpp"
+#include "history/unreadable_reply.hpp"
 #include "member_notes.hpp"
 #include "run_account.hpp"
 #include "words.hpp"
@@ -143,7 +144,8 @@ Finding finding_of(const SystemEvent& event) {
     case EventKind::diverged: return named_finding("diverged", event);
     case EventKind::invariant: return named_finding("invariant", event);
     case EventKind::revision: return named_finding("revision", event);
-    case EventKind::asserted: return named_finding("asserted", event);
+    case EventKind::asserted:
+      return named_finding(event.cause == damaged_reply_class ? event.cause : "asserted", event);
     case EventKind::inconclusive:
     case EventKind::status:
     case EventKind::declared:

@@ -148,6 +148,12 @@ def tests_a_running_cluster(bench):
             assert 'without asking' in project.init(f'--ci gitlab --endpoints {client} --nemesis partition,clock-skew')
             assert project.read(CAMPAIGN)['targets']['cluster']['yes'] and project.read(JOBS)['faultline-night']['tags']
             assert bench.shell(f'{bench.binary} campaign {CAMPAIGN} --dry-run', project.root) == 0
+            project.remove_night()
+            assert '--via podman' in project.init(f'--ci github --endpoints {client} --nemesis partition --via podman')
+            night = project.read(CAMPAIGN)
+            assert {'via', 'max-outage', 'fails-over-within'} <= set(night['targets']['cluster']), night
+            assert night['matrix'][0]['runs'] == 2 and 'seeds' not in night['matrix'][0], night
+            assert bench.shell(f'{bench.binary} campaign {CAMPAIGN} --dry-run', project.root) == 0
         finally:
             etcd.terminate()
 

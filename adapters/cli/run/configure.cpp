@@ -11,6 +11,7 @@
 #include "adapters/run/schedule_file.hpp"
 #include "check/judge.hpp"
 #include "check/model_option.hpp"
+#include "default_skew.hpp"
 #include "features.hpp"
 #include "mvcc_options.hpp"
 #include "program_options.hpp"
@@ -305,6 +306,7 @@ Result<runner::RunConfig> configure_run(Settings given, const Schedule* schedule
   auto made = configure_system(request);
   if (!made) return made;
   runner::RunConfig& config = made.value();
+  if (!request.names_faults && !has_schedule && !settings.given("preset")) settle_default_skew(settings, config);
   if (auto settled = settle_clock_skew(settings, config, has_schedule, request.names_faults); !settled)
     return settled.error();
   if (auto chosen = call_hooks(&FeatureHooks::choose_faults, request, config); !chosen) return chosen.error();

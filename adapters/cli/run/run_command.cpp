@@ -79,7 +79,7 @@ void note_missing_images(runner::RunConfig first, runner::FaultConfig& second) {
 
 // How a system writes shows only once it runs. If its power losses cannot work as configured, the run starts anew.
 Result<runner::FinishedRun> execute(const PreparedRun& first, const Settings& settings, const Schedule* schedule,
-                                    Console& console) {
+                                    Console& console, const runner::OnMissingFaults& on_missing_faults) {
   std::optional<PreparedRun> second;
   const auto choose_anew = [&](const std::string& reason) {
     for (const Settings& choice : settings_for_unseen_writes(settings, first.config)) {
@@ -87,6 +87,7 @@ Result<runner::FinishedRun> execute(const PreparedRun& first, const Settings& se
       if (!prepared) continue;
       second = std::move(prepared).value();
       second->config.faults.unseen_writes = reason;
+      for (const TestGoal& missing : first.config.faults.missing) add_goal(second->config.faults.missing, missing);
       note_missing_images(first.config, second->config.faults);
       const bool has_images = second->config.faults.uses_disk_images;
       console.note(fmt::format("{}; starting again {}", harmless_line(reason),
@@ -97,10 +98,42 @@ Result<runner::FinishedRun> execute(const PreparedRun& first, const Settings& se
   };
   const std::string& expected = first.config.faults.expected_unseen_writes;
   if (expected.empty() || !choose_anew(expected)) {
-    auto run = runner::execute_run(first.config, first.plan, console, choose_anew);
+    auto run = runner::execute_run(first.config, first.plan, console, choose_anew, on_missing_faults);
     if (!second) return run;
   }
-  return runner::execute_run(second->config, second->plan, console);
+  return runner::execute_run(second->config, second->plan, console, {}, on_missing_faults);
+}
+
+Settings without_faults(Settings settings, const runner::FaultConfig& faults, const std::vector<TestGoal>& missing) {
+  const bool has_preset = settings.given("preset");
+  std::vector<std::string> groups = has_preset ? settings.list("without") : faults.packages;
+  for (const TestGoal& fault : missing) {
+    std::erase(groups, fault.name);
+    if (has_preset) groups.push_back(fault.name);
+  }
+  if (has_preset) {
+    settings.set("without", join(groups, ","));
+    return settings;
+  }
+  settings.set("nemesis", join(groups, ","));
+  if (!settings.given("require-faults")) settings.set("require-faults", "none");
+  return settings;
+}
+
+// What remote hosts can do shows only once they are reached. If they lack a fault that nobody has named, the run starts anew.
+Result<runner::FinishedRun> execute_on_hosts(const PreparedRun& first, const Settings& settings,
+                                             const Schedule* schedule, Console& console) {
+  std::vector<TestGoal> missing;
+  auto run = execute(first, settings, schedule, console, [&](const auto& faults) { missing = faults; });
+  if (missing.empty()) return run;
+  const Settings fewer = without_faults(settings, first.config.faults, missing);
+  auto second = prepare(fewer, schedule, console);
+  if (!second) return run;
+  console.note(harmless_line(run.error().message) + "; starting again without what the hosts lack");
+  const auto starts = confirm_run(second.value().config, settings.flag("yes"), console);
+  if (!starts) return starts.error();
+  second.value().config.faults.missing = std::move(missing);
+  return execute(second.value(), fewer, schedule, console, {});
 }
 
 int run_and_print(Settings settings, const Schedule* schedule, Console& console, const Afterword& afterword) {
@@ -112,7 +145,7 @@ int run_and_print(Settings settings, const Schedule* schedule, Console& console,
   if (!starts) return fail(starts.error(), console);
   if (!starts.value()) return 0;
   const PageOpener opener(settings.flag("open"));
-  const auto run = execute(prepared.value(), settings, schedule, console);
+  const auto run = execute_on_hosts(prepared.value(), settings, schedule, console);
   const int code = run ? print_run(run.value(), opener, console, afterword) : fail(run.error(), console);
   return config.is_deterministic && interrupts() > 0 && code != invalid_exit ? interrupted_exit : code;
 }

@@ -8,6 +8,7 @@
 #include <faultline/etcd/codec.hpp>
 #include <faultline/text.hpp>
 
+#include "history/unreadable_reply.hpp"
 #include "mvcc.hpp"
 #include "reply.hpp"
 #include "text.hpp"
@@ -247,13 +248,14 @@ struct Conversation::Success {
 
 std::optional<Completion> Conversation::receive(const Reply& reply) {
   const auto object = reply.status == 200 ? parse_object(reply.body) : std::nullopt;
-  if (!object || parse_error(object->root())) return refused(reply);
+  if (reply.status != 200 || (object && parse_error(object->root()))) return refused(reply);
+  if (!object) return as_damaged(refused(reply));
   const auto header = f_ == "defragment" ? Header() : parse_header(object->root());  // its reply has none
-  if (!header) return refused(reply);
+  if (!header) return as_damaged(refused(reply));
 
   Result<std::optional<Completion>> understood = understand({object->root(), *header});
   if (!understood)
-    return indefinite(fmt::format("unparsable reply: {}: {}", understood.error().message, describe(reply)));
+    return as_damaged(indefinite(fmt::format("unparsable reply: {}: {}", understood.error().message, describe(reply))));
   std::optional<Completion> completion = std::move(understood).value();
   if (!completion) return std::nullopt;
   return with_header(std::move(*completion), *header);
@@ -405,6 +407,7 @@ Event to_event(const Event& invocation, std::string_view node, const Completion&
   std::vector<Value::Entry> extra;
   extra.reserve(names.count);
   // In the order of their names, which spares the map its sorting.
+  if (!completion.damage.empty()) extra.emplace_back(damaged_reply_field, completion.damage);
   if (!completion.error.empty()) extra.emplace_back(names.error, Value(completion.error));
   if (completion.found) extra.emplace_back(names.found, *completion.found);
   if (!completion.harness_error.empty()) {

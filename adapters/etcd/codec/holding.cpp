@@ -246,12 +246,14 @@ std::optional<Completion> HoldingTalk::receive(const Reply& reply, Duration now)
   const auto object = reply.status != 200 ? std::nullopt
                       : stream            ? parse_stream_line(reply.body)
                                           : parse_object(reply.body);
-  if (!object || parse_error(object->root())) return refused(reply);
-  const auto header = parse_header(object->root());
-  if (!header) return refused(reply);
+  // A member that shuts down may end a stream before its first message.
+  if (reply.status != 200 || (object ? parse_error(object->root()).has_value() : stream)) return refused(reply);
+  const auto header = object ? parse_header(object->root()) : std::nullopt;
+  if (!header) return as_damaged(refused(reply));
   auto understood = understand({object->root(), *header}, now);
   if (!understood)
-    return ended(false, fmt::format("unparsable reply: {}: {}", understood.error().message, describe(reply)));
+    return as_damaged(
+        ended(false, fmt::format("unparsable reply: {}: {}", understood.error().message, describe(reply))));
   std::optional<Completion> completion = std::move(understood).value();
   if (!completion) return std::nullopt;
   return with_header(std::move(*completion), *header);

@@ -85,7 +85,12 @@ Result<void> WatchStream::receive_message(std::string_view message) {
   const auto malformed = [&] {
     return Error::environment("unparsable message: " + escape_controls(clip(message, 120)));
   };
+  const auto damaged = [&] {
+    damage_ = malformed().message;
+    return malformed();
+  };
   const auto object = parse_object(message);
+  if (!object && !message.empty()) return damaged();
   if (const auto error = object ? parse_error(object->root()) : std::nullopt)
     return Error::environment(error->to_string());
   const auto result = object ? field(object->root(), "result") : std::nullopt;
@@ -93,7 +98,7 @@ Result<void> WatchStream::receive_message(std::string_view message) {
   const auto id = integer_field(*result, "watch_id"), compacted = integer_field(*result, "compact_revision");
   const auto events = list_field(*result, "events");
   const std::int64_t revision = parse_header(*result).value_or(Header()).revision.value_or(0);
-  if (!id || !compacted || !events || revision < 0 || *compacted < 0) return malformed();
+  if (!id || !compacted || !events || revision < 0 || *compacted < 0) return damaged();
   const auto says = [&](std::string_view name) { return bool_field(*result, name).value_or(false); };
   if (says("created") && says("canceled")) {
     const auto reason = field(*result, "cancel_reason");
@@ -124,7 +129,7 @@ Result<void> WatchStream::receive_message(std::string_view message) {
   } else {
     for (const Json json : *events) {
       auto event = watch_event(json, prefix_);
-      if (!event) return malformed();
+      if (!event) return damaged();
       watch.fragments.push_back(std::move(*event));
     }
     if (!says("fragment")) record(*id, {{"events", Value::list(std::exchange(watch.fragments, {}))}});
@@ -143,7 +148,7 @@ Completion WatchStream::complete(const Event& invocation) {
   std::vector<Value::Entry> fields{{"responses", Value::list(std::exchange(responses_, {}))}};
   if (is_closed()) fields.emplace_back("closed", closed_);
   if (std::exchange(has_unsent_, false)) fields.emplace_back("unsent", true);
-  return {.type = EventType::ok, .value = Value::map(std::move(fields))};
+  return {.type = EventType::ok, .value = Value::map(std::move(fields)), .damage = std::exchange(damage_, {})};
 }
 
 }  // namespace faultline::etcd

@@ -79,8 +79,8 @@ boost::asio::awaitable<Exchange> ask(std::shared_ptr<http::GrpcChannel> channel,
   if (ended->end != Exchange::End::replied) co_return std::move(*ended);
   const std::vector<std::string> responses = channel->take();
   auto body = reply_text(method, responses);
-  if (!body) co_return Exchange{.error = body.error().message};
-  ended->reply = as_gateway_reply(ended->reply, std::move(body).value());
+  // The codec takes a success whose body is no JSON for a damaged reply, and quotes it.
+  ended->reply = as_gateway_reply(ended->reply, body ? std::move(body).value() : body.error().message);
   co_return std::move(*ended);
 }
 

@@ -23,6 +23,9 @@ struct KnownBug {
 constexpr std::string_view progress_race =
     "the progress race of docs/results/etcd-progress-bug.md (not reported upstream)";
 
+constexpr std::string_view revision_loss =
+    "a member that crashes during a compaction whose newest revisions are deletes";
+
 // The first row that matches is taken.
 constexpr KnownBug known_bugs[] = {
     {"etcd issue #18667", "refused-write-applied",
@@ -44,6 +47,8 @@ constexpr KnownBug known_bugs[] = {
      "watches on a member that receives a snapshot", &live::Symptom::follows_fault},
     {"etcd issue #17529", "watch-missed-event", "", "3.4.31, 3.5.13",
      "streams with many watches that are read slowly during a compaction"},
+    {"etcd issue #17780", "revision-went-back", "", "3.4.32, 3.5.14", revision_loss, &live::Symptom::follows_restart},
+    {"etcd issue #17780", "revision-conflict", "", "3.4.32, 3.5.14", revision_loss, &live::Symptom::follows_restart},
     {"etcd issue #15247", "expired-early", "", "3.4.31, 3.5.13",
      "holders of leases, when a leader stalls for longer than their TTL", &live::Symptom::follows_stall},
     {"etcd issue #22340", "", "failed to find database snapshot file|snap: snapshot file doesn't exist",

@@ -4,6 +4,7 @@
 #include <ctime>
 #include <fstream>
 
+#include "adapters/live/clock/seccomp.hpp"
 #include "adapters/live/local/cpu_pressure.hpp"
 #include "adapters/live/local/spawn.hpp"
 #include "adapters/live/local/this_machine.hpp"
@@ -188,7 +189,14 @@ class ContainerMachines final : public Machines {
     return all.value().empty() ? ByNode() : by_node(all.value());
   }
 
+  // A runtime's default profile kills for no call, which matters where no filter can be suspended, as without root.
+  static void trust_default_profiles(const ByNode& found) {
+    const auto has_own_profile = [](const auto& entry) { return entry.second.has_own_seccomp_profile; };
+    if (std::ranges::none_of(found, has_own_profile)) live::clock::trust_filter_of_nodes();
+  }
+
   Result<void> borrow(const ByNode& found) {
+    trust_default_profiles(found);
     if (options_.images)
       return Error::environment(
           "these containers exist already, and power faults need volumes created by faultline",
@@ -258,6 +266,7 @@ class ContainerMachines final : public Machines {
     const auto all = said ? runtime_->labelled(fmt::format("{}={}", project_label, project_)) : said.error();
     if (!all) return all.error();
     auto found = by_node(all.value());
+    if (found) trust_default_profiles(found.value());
     if (!found)
       return Error::environment(found.error().message + last_lines(said.value()),
                                 "check whether the project comes up by hand");

@@ -31,6 +31,11 @@ std::vector<std::pair<Endpoint, std::uint16_t>> published_ports(const Value& por
   return published;
 }
 
+bool names_seccomp_profile(const Value& option) {
+  const std::string text = text_of(option);
+  return text.starts_with("seccomp") && !text.ends_with("unconfined") && !text.ends_with("=builtin");
+}
+
 Inspected inspected(const Value& said) {
   const Value& labels = said.get("Config").get("Labels");
   Inspected container{.id = text_of(said.get("Id")),
@@ -45,6 +50,8 @@ Inspected inspected(const Value& said) {
                       .image = text_of(said.get("Image")),
                       .published = published_ports(said.get("NetworkSettings").get("Ports")),
                       .is_out_of_memory = said.get("State").get("OOMKilled") == Value(true)};
+  if (const Value& options = said.get("HostConfig").get("SecurityOpt"); options.is_list())
+    container.has_own_seccomp_profile = std::ranges::any_of(options.as_list(), names_seccomp_profile);
   if (container.name.starts_with('/')) container.name.erase(0, 1);
   if (const Value& networks = said.get("NetworkSettings").get("Networks"); networks.is_map()) {
     for (const auto& [name, network] : networks.as_map()) {

@@ -19,6 +19,7 @@ struct Inspected {
   std::vector<std::string> ipv6_addresses;
   std::vector<std::pair<Endpoint, std::uint16_t>> published;  // TCP, outside and inside
   bool is_out_of_memory = false;                              // The kernel has killed it for that.
+  bool has_own_seccomp_profile = false;                       // instead of the default of the runtime, or none
 };
 
 class Runtime {

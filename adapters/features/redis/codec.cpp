@@ -8,6 +8,8 @@
 #include <faultline/formats.hpp>
 #include <faultline/text.hpp>
 
+#include "history/unreadable_reply.hpp"
+
 namespace faultline::redis {
 namespace {
 
@@ -40,9 +42,9 @@ Event event_of(const Event& invocation, EventType type, Value value, std::string
 
 Event unread(const Event& invocation, const Reply& reply, std::string_view node) {
   const EventType type = writes(invocation.f) ? EventType::info : EventType::fail;
-  return event_of(invocation, type, invocation.value, node)
-      .with("error", fmt::format("unexpected reply of kind {}: {}", static_cast<int>(reply.kind),
-                                 escape_controls(clip(reply.text, 100))));
+  const std::string error = fmt::format("unexpected reply of kind {}: {}", static_cast<int>(reply.kind),
+                                        escape_controls(clip(reply.text, 100)));
+  return event_of(invocation, type, invocation.value, node).with("error", error).with(damaged_reply_field, error);
 }
 
 // What a key holds; bytes that this harness did not write equal nothing it wrote.

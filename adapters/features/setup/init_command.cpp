@@ -155,7 +155,8 @@ std::string commands_after_init(const fs::path& folder, const Example* example, 
 
 int init_command(const Settings& settings, Console& console) {
   if (settings.given("ci")) return init_night(settings, console);
-  for (const char* name : option_names("system", "target", "binary", "endpoints", "nemesis", "build", "package")) {
+  for (const char* name :
+       option_names("system", "target", "binary", "endpoints", "nemesis", "via", "with", "build", "package")) {
     if (settings.given(name))
       return fail(Error::bad_input(fmt::format("--{} requires --ci", name), "add --ci github or --ci gitlab"), console);
   }

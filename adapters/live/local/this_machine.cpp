@@ -1,5 +1,6 @@
 #include "this_machine.hpp"
 
+#include "adapters/live/clock/seccomp.hpp"
 #include "cpu_pressure.hpp"
 #include "gate/gate.hpp"
 #include "leftovers/mounts.hpp"
@@ -120,6 +121,7 @@ class ThisMachine final : public Machines {
     auto supervisor = DiskSupervisor::make(
         {.data = scratch_ / node, .shadow = scratch_ / (".shadow-" + node), .seed = seed, .reads = reads});
     if (!supervisor) return supervisor.error();
+    clock::trust_filter_of_nodes();
     return std::unique_ptr<DiskControl>(std::make_unique<LocalDisk>(std::move(supervisor).value()));
   }
 

@@ -2,10 +2,14 @@
 #include <faultline/raft_invariants.hpp>
 #include <faultline/text.hpp>
 
+#include <fmt/format.h>
+
 #include <csignal>
+#include <utility>
 
 #include "adapters/live/secrets/masking.hpp"
 #include "history/base/phrases.hpp"
+#include "history/unreadable_reply.hpp"
 #include "parts.hpp"
 
 namespace faultline::runner {
@@ -25,9 +29,23 @@ class NodeWatch final : public RunPart {
  public:
   explicit NodeWatch(LiveRun& run) : run_(run) {}
 
+  void see(const Event& event, Instant now) override {
+    constexpr std::size_t most_damaged_replies = 100;
+    const Value& damage = event.extra.get(damaged_reply_field);
+    if (!damage.is_string() || ++damaged_replies_ > most_damaged_replies) return;
+    SystemEvent finding{.kind = SystemEvent::Kind::asserted, .time = now, .what = damaged_reply_class};
+    finding.cause = damaged_reply_class;
+    if (const Value& node = event.extra.get("node"); node.is_string()) finding.nodes.emplace_back(node.as_text());
+    finding.line =
+        fmt::format("{} answered a {} of process {} with success, but no value can be read from the reply: {}",
+                    finding.nodes.empty() ? "A node" : finding.nodes.front(), event.f, event.process, damage.as_text());
+    unrecorded_.push_back(std::move(finding));
+  }
+
   std::vector<Event> take_notes(Instant now) override {
     std::vector<Event> notes;
     std::vector<SystemEvent> events = run_.target.take_events(now);
+    std::ranges::move(std::exchange(unrecorded_, {}), std::back_inserter(events));
     if (run_.take_other_events) std::ranges::move(run_.take_other_events(now), std::back_inserter(events));
     for (SystemEvent& event : events) {
       if (has_obeyed_interrupt(event)) event.excuse = "the run was being interrupted";
@@ -51,6 +69,8 @@ class NodeWatch final : public RunPart {
  private:
   LiveRun& run_;
   RaftInvariants invariants_;
+  std::vector<SystemEvent> unrecorded_;
+  std::size_t damaged_replies_ = 0;
 };
 
 }  // namespace

@@ -6,8 +6,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
+#include <ranges>
 
 #include "history/base/phrases.hpp"
+#include "history/unreadable_reply.hpp"
 #include "workloads/service/service_watch.hpp"
 
 namespace faultline::runner {
@@ -46,6 +49,42 @@ std::optional<TestGoal> goal_of_redirects(const History& history) {
                                " has no path, so they would ask for /; this run kept the path");
   }
   return std::nullopt;
+}
+
+// Each of them is a refusal or damaged data, and only the user knows which.
+std::optional<TestGoal> goal_of_unclear_replies(const History& history) {
+  TestGoal goal{.area = TestGoal::Area::probe, .name = "unreadable replies", .need = TestGoal::Need::required};
+  std::optional<OperationIndex> first;
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    if (history.outcome(o) == Outcome::ok || !history.operation_extra(o, unclear_reply_field).is_string()) continue;
+    ++goal.attempts;
+    if (!first) first = o;
+  }
+  if (!first) return std::nullopt;
+  goal.reason = fmt::format("{} had no value, and may be refusals or damaged data, such as {}; {}", goal.attempts,
+                            history.operation_extra(*first, "error").to_string(),
+                            history.operation_extra(*first, unclear_reply_field).as_text());
+  return goal;
+}
+
+// A client waits for its answer, so slow nodes or a busy machine lower the rate. Faults lower it too, but only for a while.
+std::optional<TestGoal> goal_of_rate(const RunConfig& config, const History& history) {
+  constexpr Duration shortest_run = std::chrono::seconds(2);
+  constexpr double fewest_expected = 50;
+  const Objects objects = config.workload.objects;
+  const bool is_steady = config.silence == Duration() && !config.faults.has("load") && !config.faults.has_episodes() &&
+                         !are_held(objects) && objects != Objects::revisions;
+  std::map<std::int64_t, std::uint64_t> by_second;
+  for (OperationIndex o = 0; is_steady && o < history.operation_count(); ++o) {
+    const Duration time = history.time(history.invoked(o)).time_since_epoch();
+    if (time < config.time_limit) ++by_second[time / std::chrono::seconds(1)];
+  }
+  if (by_second.empty() || std::chrono::seconds(by_second.rbegin()->first) < shortest_run) return std::nullopt;
+  const std::uint64_t best = std::ranges::max(by_second | std::views::values);
+  if (config.rate < fewest_expected || 2 * static_cast<double>(best) >= config.rate) return std::nullopt;
+  return goal_with_count(TestGoal::Area::operation, "the requested rate", 0,
+                         fmt::format("the clients sent at most {} of {:.0f} operations a second", best, config.rate),
+                         "operations");
 }
 
 // A failover that is not promised is never tested. One that took long gets a line all the same.
@@ -114,6 +153,8 @@ std::vector<TestGoal> probe_goals(const RunConfig& config, const History& histor
   }
   if (const auto redirects = system.description ? goal_of_redirects(history) : std::nullopt)
     goals.push_back(*redirects);
+  if (const auto unclear = goal_of_unclear_replies(history)) goals.push_back(*unclear);
+  if (const auto rate = goal_of_rate(config, history)) goals.push_back(*rate);
   if (is_supervised && config.concurrency < system.nodes)
     goals.push_back(goal_with_count(probe, "final reads through every node", 0, "there are fewer clients than nodes"));
   std::ranges::copy(record.of_deployment, std::back_inserter(goals));

@@ -395,6 +395,7 @@ TEST(ErrorTable, WhateverCannotBeParsedIsInfoForAWriteAndFailForARead) {
     const auto completion = talk("read").receive(reply);
     ASSERT_TRUE(completion);
     EXPECT_EQ(completion->type, EventType::fail) << reply.body.substr(0, 80);
+    EXPECT_EQ(completion->damage.empty(), reply.status != 200) << reply.body.substr(0, 80);
   }
 }
 

@@ -55,6 +55,15 @@ TEST(EtcdKnownBugs, APanicInTheBackendMatchesOnlyAfterAFailedDefragmentation) {
   EXPECT_EQ(with_known_bug({"panic: another one", panic.sentence, lines}, "3.4.23"), panic.sentence);
 }
 
+TEST(EtcdKnownBugs, ARevisionThatFallsMatchesOnlyAfterARestartOfAReleaseWithoutTheFix) {
+  live::Symptom fall{.cause = "revision-went-back", .sentence = "A put got revision 5.", .follows_restart = true};
+  for (const char* versions : {"3.4.23", "3.5.13"})
+    EXPECT_TRUE(with_known_bug(fall, versions).starts_with("Matches etcd issue #17780")) << versions;
+  for (const char* versions : {"3.4.32", "3.5.14", "3.6.0"}) EXPECT_EQ(with_known_bug(fall, versions), fall.sentence);
+  fall.follows_restart = false;
+  EXPECT_EQ(with_known_bug(fall, "3.4.23"), fall.sentence);
+}
+
 TEST(EtcdKnownBugs, AnotherSymptomOfTheSameClassMatchesNone) {
   const std::string lines[] = {"failed to find database snapshot file"};
   const live::Symptom after_power_loss{

@@ -53,6 +53,13 @@ class MissingFaults(AsAUser):
                 self.expect(f'faultline {command}', 64, pattern)
         self.assertEqual({path.name for path in self.folder.iterdir()} - {'state'}, {'faults.json', 'night.toml'})
 
+    def test_the_default_run_says_that_it_cannot_skew_and_runs_the_rest(self):
+        self.deny('ptrace')
+        result = self.valid('', 6)
+        self.assertEqual({fault['kind'] for fault in result['faults']}, {'partition', 'kill', 'pause'})
+        self.sh('faultline report runs/latest')
+        self.assertRegex(' '.join(self.said.split()), f'not tested: clock .{NO_CLOCKS}')
+
     def test_a_suite_tells_what_the_machine_lacks_from_what_does_not_apply(self):
         self.deny('ptrace')
         self.expect('faultline suite --test clock-election --list --target raft', 0, rf'\(not tested: {NO_CLOCKS}')

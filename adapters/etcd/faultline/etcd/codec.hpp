@@ -77,12 +77,19 @@ struct Completion {
   std::optional<std::int64_t> revision;  // of the answering member's store
   // Of the key (its mod_revision): what was read, or what the write made; none if the key is absent then.
   std::optional<std::int64_t> version;
+  std::string damage = {};  // not empty: the reply was complete and successful, but could not be read
 
   friend bool operator==(const Completion&, const Completion&) = default;
 };
 
+// The same completion, marked as the answer to a damaged reply, which its error describes.
+inline Completion as_damaged(Completion completion) {
+  completion.damage = completion.error;
+  return completion;
+}
+
 // The completion as an event of the invocation's process, without a time. Extras: node, member_id (hex, as etcd's logs
-// print it), raft_term, revision, version, error, lost, found, harness_error, each only if known.
+// print it), raft_term, revision, version, error, lost, found, harness_error, damaged_reply, each only if known.
 Event to_event(const Event& invocation, std::string_view node, const Completion& completion);
 
 // One operation's talk with one node, as a state machine: send request(), hand the reply to receive(), which completes

@@ -58,6 +58,7 @@ class WatchStream {
   std::map<std::int64_t, std::int64_t> id_by_name_;
   std::vector<Value> responses_;
   bool has_unsent_ = false;
+  std::string damage_;  // see Completion
 };
 
 }  // namespace faultline::etcd

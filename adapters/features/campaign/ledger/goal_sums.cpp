@@ -46,6 +46,8 @@ void GoalSums::add(const Record& record) {
     // A run that has its finding may have stopped before the rest was tried.
     if (record.outcome == Outcome::invalid && !goal.is_met() && goal.area != TestGoal::Area::fault) continue;
     if (matrix_.hunt) {
+      // A hunt chooses its rates, and some of its runs overload the system on purpose.
+      if (goal.name == "the requested rate") continue;
       // One workload's reads are no evidence for another's.
       const bool is_of_workload = goal.area == TestGoal::Area::operation || goal.name == "model";
       if (is_of_workload) goal.name += " in " + matrix_.cells[run.cell].workload;

@@ -108,6 +108,7 @@ void Deployment::follow_container() {
   if (auto started = ShellCommand::start(container_->log_command(logged_until_), {}, spec_.log_file))
     log_follower_ = std::move(started).value();
   exit_follower_.reset();
+  oom_watch_.emplace(container_->id, server_.pid);
   std::filesystem::remove(exits_file(spec_));
   if (auto started = ShellCommand::start(container_->exit_command(), {}, exits_file(spec_)))
     exit_follower_ = std::move(started).value();
@@ -131,7 +132,7 @@ void Deployment::observe() {
   if (is_alive(server_)) return;
   logged_until_ = std::chrono::system_clock::now() - std::chrono::seconds(1);
   if (const auto follower = std::move(exit_follower_))
-    unasked_exit_ = exit_written_to(exits_file(spec_));
+    unasked_exit_ = exit_written_to(exits_file(spec_), *oom_watch_);
   else
     unasked_exit_ = log_follower_ ? exit_of(invocation_) : DaemonExit();
   if (paused_) unasked_exit_ = {"was ended while it was paused, perhaps by a watchdog", true};

@@ -109,6 +109,7 @@ class Deployment : public NodeDaemon {
   std::chrono::system_clock::time_point logged_until_ = std::chrono::system_clock::now();
   std::optional<HostContainer> container_;
   std::unique_ptr<ShellCommand> log_follower_, exit_follower_;
+  std::optional<OomWatch> oom_watch_;  // of the container, as long as there is an exit follower
 };
 
 }  // namespace faultline::live::agent

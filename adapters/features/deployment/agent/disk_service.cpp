@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <fstream>
 
+#include "adapters/live/clock/seccomp.hpp"
 #include "adapters/live/leftovers/mounts.hpp"
 #include "history/base/descriptor.hpp"
 #include "wire/disk_json.hpp"
@@ -105,6 +106,7 @@ Result<Json> DiskService::supervise(const Json& request) {
                                           .seed = request.at("seed").get<std::uint64_t>(),
                                           .reads = request.at("reads").get<bool>()});
   if (!supervisor) return supervisor.error();
+  clock::trust_filter_of_nodes();
   supervisor_ = std::move(supervisor).value();
   return Json::object();
 }

@@ -48,7 +48,8 @@ std::string what_the_job_does(const Night& night, bool is_github) {
   text += fmt::format("It needs a runner of your own that reaches the cluster, and {}.\n",
                       is_github ? "on which it may install packages with sudo" : "has the tag `faultline`");
   if (night.faults.empty()) return text + "It injects no faults; --nemesis would add some.\n";
-  return text + fmt::format("It injects {} over SSH every night, without asking.\n", join(night.faults, ", "));
+  return text + fmt::format("It injects {} {} every night, without asking.\n", join(night.faults, ", "),
+                            night.via.empty() ? "over SSH" : "through " + night.via);
 }
 
 // A short command that shows whether the night will work, and that injects nothing into a running cluster.
@@ -60,9 +61,12 @@ std::string trial_of(const NightPlan& plan) {
     return fmt::format("Try it here{}:\n  {} campaign {} --budget 2m\n", is_built ? ", once the system is built" : "",
                        called_as(), word_for(campaign_path));
   }
+  std::string access = night.lists_members ? " --cluster" : "";
+  if (!night.via.empty()) access += " --via " + night.via;
+  if (!night.with.empty()) access += " --with " + shell_word(night.with);
   return fmt::format("Try it here:\n  {} run{} --endpoints {}{} {}\n", called_as(),
                      night.description.empty() ? "" : " --system " + word_for(night.description),
-                     shell_word(join(night.endpoints, ",")), night.lists_members ? " --cluster" : "",
+                     shell_word(join(night.endpoints, ",")), access,
                      night.faults.empty() ? "--time-limit 10s" : "--nemesis " + join(night.faults, ",") + " --dry-run");
 }
 

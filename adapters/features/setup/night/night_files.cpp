@@ -78,9 +78,14 @@ std::string running_cluster_campaign(const Night& night) {
       night.description.empty() ? "target = \"etcd\"" : "system = " + from_campaign(night.description),
       in_quotes(join(night.endpoints, ",")));
   if (night.lists_members) text += "cluster = true\n";
-  text += "time-limit = \"2m\"\n";
-  if (!night.faults.empty()) text += "yes = true # your consent to the faults below\n";
-  return text + fmt::format("\n[[matrix]]\ntarget = \"cluster\"\nnemesis = {}\nseeds = \"1..2\"\n",
+  if (!night.via.empty()) text += "via = " + in_quotes(night.via) + "\n";
+  if (!night.with.empty()) text += "with = " + in_quotes(night.with) + "\n";
+  text += "time-limit = \"2m\"\nmax-outage = \"30s\" # Writes must never stop for longer.\n";
+  if (!night.faults.empty())
+    text +=
+        "fails-over-within = \"15s\" # A connected majority must serve writes again by then.\n"
+        "yes = true # your consent to the faults below\n";
+  return text + fmt::format("\n[[matrix]]\ntarget = \"cluster\"\nnemesis = {}\nruns = 2 # each with a fresh seed\n",
                             in_quotes(night.faults.empty() ? "none" : join(night.faults, ",")));
 }
 

@@ -17,7 +17,8 @@ struct Night {
 
   // A cluster that is already running.
   std::vector<std::string> endpoints = {}, faults = {};
-  bool lists_members = false;  // The one endpoint names the others.
+  bool lists_members = false;       // The one endpoint names the others.
+  std::string via = {}, with = {};  // as the options of `run`; empty: the faults come over SSH
 };
 
 inline constexpr const char* campaign_path = "faults/nightly.toml";

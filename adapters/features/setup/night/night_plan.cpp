@@ -79,6 +79,13 @@ Result<void> check_options(const Settings& settings) {
                             "for the runner's own etcd, write --target etcd");
   if (settings.given("nemesis") && !settings.given("endpoints"))
     return Error::bad_input("--nemesis requires --endpoints", "remove it; a hunt chooses its own faults");
+  if (settings.given("with") && !settings.given("via")) return Error::bad_input("--with requires --via", "remove it");
+  for (const std::string& fault : settings.given("via") ? settings.list("nemesis") : std::vector<std::string>()) {
+    if (fault != "partition" && !fault.starts_with("clock"))
+      return Error::bad_input("--via offers only partition and clock-skew, and not " + fault, "remove that fault");
+  }
+  if (settings.given("via") && !settings.given("nemesis"))
+    return Error::bad_input("--via requires --endpoints and --nemesis", "add --nemesis partition,clock-skew");
   for (const std::string& url : settings.list("endpoints")) {
     if (url.find('@') != std::string::npos)
       return Error::bad_input("--endpoints has a user name, which would be committed",
@@ -175,7 +182,9 @@ Result<NightPlan> plan_night(const Settings& settings) {
       .night = {.package = package.value(),
                 .endpoints = settings.list("endpoints"),
                 .faults = settings.list("nemesis"),
-                .lists_members = settings.list("endpoints").size() == 1}};
+                .lists_members = settings.list("endpoints").size() == 1,
+                .via = settings.text("via"),
+                .with = join(settings.list("with"), ",")}};
   std::erase(plan.night.faults, "none");
   plan.night.branch = default_branch_of(plan.root);
   std::optional<fs::path> built;

@@ -44,6 +44,8 @@ inline constexpr ReferenceRow finding_classes[] = {
      "members differ in revision, keys, HashKV or lists of members. Signature: which of these"},
     {"Nodes of a live run", "revision",
      "The revisions in etcd's replies contradict each other. Signature: `went back` or `used twice`"},
+    {"Nodes of a live run", "damaged-reply",
+     "A node answered with success, but no value could be read from its complete reply"},
     {"Nodes of a live run", "asserted",
      "The system or a `check` command reports a broken property. Signature: the property's name, or the command"},
     {"Model programs", "broken-property",

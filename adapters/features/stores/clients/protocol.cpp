@@ -14,6 +14,8 @@
 #include "history/base/base64.hpp"
 #include "history/base/lower_case.hpp"
 #include "history/base/phrases.hpp"
+#include "history/unreadable_reply.hpp"
+#include "unreadable.hpp"
 #include "workloads/maelstrom/logs.hpp"
 #include "workloads/padding.hpp"
 
@@ -148,8 +150,10 @@ void complete_log_step(Event& completion, Answer& answer) {
   const bool fits = is_send ? answer.value.is_integer() : are_log_records(answer.value);
   if (!fits && !answer.value.is_null()) {
     completion.type = is_send ? EventType::info : EventType::fail;
-    answer.extra.emplace_back("error",
-                              is_send ? "the value is no offset" : "the value is no list of [offset, message]");
+    answer.error = (is_send ? "the value is no offset: " : "the value is no list of [offset, message]: ") +
+                   clip(to_json(answer.value), longest_error);
+    answer.extra.emplace_back("error", answer.error);
+    mark_unreadable(answer, plain_text(answer.value));
   } else if (is_send) {
     completion.value = send_to_log(key, Value::list({answer.value, argument})).value;
   } else {
@@ -293,6 +297,11 @@ Answer answer_of(const http::Reply& reply, const Question& question, const Mappi
                   .is_own = true,
                   .is_fatal = reply.status == 401};
   };
+  const auto unreadable = [&](std::string_view why) {
+    Answer answer = unclear(EventType::info, why);
+    if (has_result(question)) mark_unreadable(answer, reply.body);
+    return answer;
+  };
   if (mapping.refused.contains(reply.status)) return refused;
   if (mapping.absent.contains(reply.status))
     return has_result(question) || question.f == "delete" ? Answer{.type = EventType::ok, .is_own = true} : refused;
@@ -301,16 +310,22 @@ Answer answer_of(const http::Reply& reply, const Question& question, const Mappi
   if (reports_an_error(reply.body, mapping)) return unclear(EventType::info, " with an error:");
   if (mapping.done) {
     const auto json = parse_json(reply.body);
-    if (!json) return unclear(EventType::info, " without JSON:");
+    if (!json) return unreadable(" without JSON:");
     // Gateways of protocol buffers leave out what is false.
     const Value done = pointed_at(json.value(), *mapping.done).value_or(false);
-    if (!done.is_boolean()) return unclear(EventType::info, " where `done` is neither true nor false:");
+    if (!done.is_boolean()) return unreadable(" where `done` is neither true nor false:");
     if (!done.as_boolean()) return refused;
   }
   Mapping of_key = mapping;
   of_key.value = filled(mapping.value, {{"key", question.key}});
   const auto result = has_result(question) ? result_in(reply.body, question, of_key) : Value();
-  if (!result) return unclear(EventType::info, " with nothing at `value`:");
+  if (!result) {
+    of_key.is_base64 = false;
+    if (!result_in(reply.body, question, of_key)) return unreadable(" with nothing at `value`:");
+    Answer damaged = unclear(EventType::info, " whose value is not base64:");
+    damaged.unreadable = Answer::Unreadable::damaged;
+    return damaged;
+  }
   Answer answer{.type = EventType::ok, .value = *result, .is_own = true};
   if (const auto json = mapping.revision.empty() ? Result<Value>(Value()) : parse_json(reply.body);
       json && !json.value().is_null())
@@ -343,6 +358,10 @@ Event completion_of(Event invocation, const Question& question, Answer answer, D
                                                              : Value();
     completion.value = answer.value.is_null() ? absent : answer.value;
   }
+  if (answer.unreadable == Answer::Unreadable::damaged) answer.extra.emplace_back(damaged_reply_field, answer.error);
+  if (answer.unreadable == Answer::Unreadable::unclear)
+    answer.extra.emplace_back(unclear_reply_field,
+                              "if it is a refusal, add a pattern for it to `certainly-not` under [client.replies]");
   completion.extra = Value::map(std::move(answer.extra));
   return completion;
 }

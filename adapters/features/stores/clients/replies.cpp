@@ -4,6 +4,8 @@
 
 #include <faultline/text.hpp>
 
+#include "unreadable.hpp"
+
 namespace faultline::systems {
 namespace {
 
@@ -61,7 +63,10 @@ constexpr std::size_t longest_quoted_reply = 200;
 Answer answer_to_line(const std::string& line, const Question& question, const ReplyPatterns& patterns) {
   const Matches found(line, question, patterns);
   const std::string error = line.empty() ? "an empty reply" : clip(line, longest_quoted_reply);
-  return with_leader(decided_answer(found, question, error).value_or(Answer{.error = error, .is_own = true}), found);
+  if (auto decided = decided_answer(found, question, error)) return with_leader(std::move(*decided), found);
+  Answer unmatched{.error = error, .is_own = true};
+  if (has_result(question) && !found.leader && !reads_like_a_failure(line)) mark_unreadable(unmatched, line);
+  return with_leader(std::move(unmatched), found);
 }
 
 Answer with_patterns(Answer by_status, const http::Reply& reply, const Question& question,
@@ -79,7 +84,12 @@ Answer with_patterns(Answer by_status, const http::Reply& reply, const Question&
     return with_leader(std::move(*decided), found);
   }
   const bool lacks_success = !found.success_patterns.empty() || found.leader;
-  if (has_succeeded && by_status.is_ok() && lacks_success) by_status = {.error = error, .is_own = true};
+  if (has_succeeded && by_status.is_ok() && lacks_success) {
+    by_status = {.error = error, .is_own = true};
+    if (has_result(question)) mark_unreadable(by_status, body);
+  }
+  // A reply that names the leader is a refusal that the description knows.
+  if (found.leader) by_status.unreadable = Answer::Unreadable::no;
   return with_leader(std::move(by_status), found);
 }
 

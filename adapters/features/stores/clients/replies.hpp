@@ -1,6 +1,7 @@
 // What the patterns of [client.replies] make of a line, or of an HTTP reply. Pure.
 //
-// A reply that matches patterns with different outcomes, or none, is `info`.
+// A reply that matches patterns with different outcomes, or none, is `info`. If it should have had a value, it is marked
+// as unreadable.
 #pragma once
 
 #include "protocol.hpp"

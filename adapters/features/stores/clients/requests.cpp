@@ -4,6 +4,7 @@
 #include "adapters/live/secrets/masking.hpp"
 #include "channel.hpp"
 #include "replies.hpp"
+#include "unreadable.hpp"
 
 namespace faultline::systems {
 namespace {
@@ -111,6 +112,7 @@ class Requests final : public Channel {
       return {.type = EventType::ok, .is_own = true};
     Answer answer = systems::answer_of(reply, question, mapping, client_.certainly_not);
     answer = with_patterns(std::move(answer), reply, question, mapping.replies);
+    if (exchange.may_be_cut && may_be_beginning(reply.body)) answer.unreadable = Answer::Unreadable::no;
     answer.error = live::mask_error(std::move(answer.error));
     return answer;
   }

@@ -21,8 +21,10 @@ void leave_out_unpromised(const RunConfig& config, std::map<std::string, Weights
   for (const Choice& kind : disk.questions.front().choices)
     kinds.push_back(kind.word == "bit_flip" || kind.word == "truncate" ? 0 : kind.weight);
   weights["disk"].try_emplace("kind", kinds);
-  weights["clock"].try_emplace(
-      "clock", only_choice(clock, "clock", config.system.row->facts.reads_wall_clock ? "wall" : "both"));
+  std::vector<std::uint64_t> clocks(3, 1);  // wall, mono and both
+  if (!survives_monotonic_skew(config)) clocks = only_choice(clock, "clock", "wall");
+  if (!config.system.row->facts.reads_wall_clock) clocks = only_choice(clock, "clock", "both");
+  weights["clock"].try_emplace("clock", clocks);
 }
 
 }  // namespace

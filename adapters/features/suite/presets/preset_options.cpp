@@ -129,8 +129,10 @@ bool is_promised(const runner::RunConfig& config, const std::string& group) {
 bool suits_system(const Settings& settings, const runner::RunConfig& config, const std::string& group) {
   const runner::SystemConfig& system = config.system;
   const bool is_remote = !system.placement.is_this_machine;
-  // What else other machines can do is known only once they are reached.
-  if (is_remote && !is_among(group, {"partition", "kill", "pause", "rolling", actions_package})) return false;
+  // A run starts again without those of them that its hosts turn out to lack.
+  const bool suits_hosts = is_among(group, {"partition", "kill", "pause", "rolling", actions_package, "clock", "packet",
+                                            "clog", "power", "slow-sync", "crash", "disk"});
+  if (is_remote && !suits_hosts) return false;
   if (system.nodes < 3 && is_among(group, {"membership", "wipe"})) return false;
   if (system.nodes == 1 && is_on_links(group) && !is_remote) return false;
   if (!system.description) return group != "upgrade" || !system.upgrades.empty();
@@ -169,7 +171,7 @@ Result<composed::Experience> experience_in(const Settings& settings) {
                           "name the hunt.json of a hunt");
 }
 
-// An aim adds decisions, so it goes with patterns, or with the outlines of episodes whose parts are pinned.
+// An aim adds decisions, so it goes only with patterns.
 Result<Schedule> sample_schedule(const Settings& settings, EpisodeOptions options,
                                  const runner::PresetOptions& preset) {
   constexpr Duration shortest_episode = std::chrono::milliseconds(400);
@@ -200,7 +202,7 @@ Result<Schedule> sample_schedule(const Settings& settings, EpisodeOptions option
   return schedule && preset.aim ? with_aim(std::move(schedule).value(), *preset.aim, options) : schedule;
 }
 
-Result<void> sample_faults(Settings& settings, runner::RunConfig& config, const PresetGroups& groups,
+Result<void> sample_faults(Settings& settings, runner::RunConfig& config, const PresetGroups& groups, bool names_faults,
                            Console& console) {
   if (auto noted = note_missing_faults(settings, config, groups); !noted) return noted;
   const auto recipe = parse_recipe(join(settings.list("episode"), ","));
@@ -211,7 +213,10 @@ Result<void> sample_faults(Settings& settings, runner::RunConfig& config, const 
                                .election_time = settings.optional_duration("election-time"),
                                .recipe = recipe.value()};
   for (const std::string& group : settings.list("without")) std::erase(preset.groups, group);
+  if (!names_faults && find_preset(settings.text("preset")).value()->swarm) config.faults.optional = preset.groups;
   if (settings.given("aim")) {
+    if (settings.given("episode"))
+      return Error::bad_input("--aim cannot be used with --episode, which would never be played", "remove one of them");
     const auto value = parse_json(settings.text("aim"));
     const auto aim = value ? aim_from_value(value.value()) : value.error();
     if (!aim) return Error::bad_input("--aim: " + aim.error().message, aim.error().remedy);
@@ -297,7 +302,8 @@ Result<void> choose_faults_of_preset(RunRequest& request, runner::RunConfig& con
   }
   if (const auto experience = experience_in(settings))
     config.faults.expected_unseen_writes = experience.value().unseen_writes;
-  if (auto sampled = sample_faults(settings, config, groups, request.console); !sampled) return sampled;
+  if (auto sampled = sample_faults(settings, config, groups, request.names_faults, request.console); !sampled)
+    return sampled;
   drop_fault_keys(settings);
   // In run.toml the key would ask for power losses that the schedule does not have.
   if (!config.faults.has("power")) {

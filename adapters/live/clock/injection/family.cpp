@@ -13,6 +13,7 @@
 #include <thread>
 #include <utility>
 
+#include "adapters/live/clock/seccomp.hpp"
 #include "segments.hpp"
 #include "table.hpp"
 #include "time_namespace.hpp"
@@ -122,6 +123,7 @@ Result<void> TracedFamily::filter_running(const Site& site, const std::shared_pt
     }
     auto borrowed = Borrowed::traced(tid.value());
     if (!borrowed) return borrowed.error();
+    if (auto known = require_known_filters(tid.value()); !known) return known;
     if (has_pages(site.undo)) return install_wait_filter(borrowed.value(), site, *pages);
     return Error::environment("process " + std::to_string(pid) + " executed another program while it was patched");
   }
@@ -221,6 +223,7 @@ void TracedFamily::patch_anew(pid_t pid) {
 
 Result<void> TracedFamily::patch_new_program(Borrowed& borrowed, Thread& thread) {
   const pid_t pid = borrowed.tid();
+  if (auto known = require_known_filters(pid, pid == daemon_ && lacks_filter_ ? 0 : 1); !known) return known;
   const auto site = inspect(pid);
   if (!site) return site.error();
   auto view = map_pages(borrowed, site.value());

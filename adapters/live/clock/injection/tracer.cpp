@@ -14,6 +14,7 @@
 #include <chrono>
 #include <cstring>
 
+#include "adapters/live/clock/seccomp.hpp"
 #include "pages.hpp"
 #include "process.hpp"
 
@@ -247,10 +248,12 @@ Result<Borrowed> Borrowed::any_of(pid_t pid) {
   Error last = Error::environment("process " + std::to_string(pid) + " does not exist");
   for (const pid_t tid : candidates) {
     // The filter of a hardened service may kill it for a call that is made on its thread. Only root can suspend that.
-    if (trace(PTRACE_SEIZE, tid, 0, PTRACE_O_TRACESYSGOOD | PTRACE_O_SUSPEND_SECCOMP) != 0 &&
-        trace(PTRACE_SEIZE, tid, 0, PTRACE_O_TRACESYSGOOD) != 0) {
-      last = denied(pid, errno);
-      continue;
+    if (trace(PTRACE_SEIZE, tid, 0, PTRACE_O_TRACESYSGOOD | PTRACE_O_SUSPEND_SECCOMP) != 0) {
+      if (auto known = require_known_filters(tid); !known) return known.error();
+      if (trace(PTRACE_SEIZE, tid, 0, PTRACE_O_TRACESYSGOOD) != 0) {
+        last = denied(pid, errno);
+        continue;
+      }
     }
     Borrowed borrowed(tid);
     auto taken = borrowed.take(From::running);

@@ -58,6 +58,15 @@ TEST(RedisCodec, AWriteFailsOnlyIfNothingWasWritten) {
   EXPECT_EQ(broken(asked("read"), true, "reset", "n1").type, EventType::fail);
 }
 
+TEST(RedisCodec, AReplyThatIsNeitherAValueNorAnErrorIsDamaged) {
+  const auto is_damaged = [](std::string_view bytes) {
+    return completion_of(asked("read"), reply(bytes), "n1").extra.get("damaged_reply").is_string();
+  };
+  EXPECT_TRUE(is_damaged(":7\r\n"));
+  EXPECT_FALSE(is_damaged("-LOADING\r\n"));
+  EXPECT_FALSE(is_damaged("$1\r\n7\r\n"));
+}
+
 TEST(RedisCodec, ReadsValuesSetsAndWhatACasFound) {
   EXPECT_EQ(completion_of(asked("read"), reply("$-1\r\n"), "n1").value, Value());
   EXPECT_EQ(completion_of(asked("read"), reply("$1\r\n7\r\n"), "n1").value, Value(7));

@@ -25,9 +25,9 @@ class PublishedPorts(SidecarClaims, WithOwnPodman):
     endpoints = 'http://localhost:23791,http://localhost:23792,http://localhost:23793'
     run_command = f'faultline run --endpoints {endpoints} --via podman'
 
-    def deploy(self):
+    def deploy(self, more=''):
         self.addCleanup(shutil.rmtree, self.folder / 'state/agreed', ignore_errors=True)
-        self.write('shop/docker-compose.yml', COMPOSE)
+        self.write('shop/docker-compose.yml', COMPOSE.replace('    read_only:', more + '    read_only:'))
         self.sh('cd shop; install -d -o 1001 etcd1 etcd2 etcd3; podman-compose up -d')
         self.eventually(lambda: self.sh(f'etcdctl --endpoints {self.endpoints} endpoint health', None) is not None and self.code == 0)
 
@@ -66,6 +66,26 @@ class PublishedPorts(SidecarClaims, WithOwnPodman):
     def test_a_crash_is_a_finding_though_its_event_is_late(self):
         self.pass_events_through('while read -r status; do sleep 3; echo "$status"; done')
         self.check_crash()
+
+    def test_a_member_that_runs_out_of_memory_has_crashed_although_it_is_restarted(self):
+        self.deploy('    mem_limit: 300m\n')
+        run = self.amid_faults()
+        pid = self.pid_of('etcd2')
+        # A hog in its cgroup makes the kernel choose a victim, and the score makes that the member.
+        group = self.sh(f"sed -n 's/.*:memory:/memory/p' /proc/{pid}/cgroup").strip() or self.sh(f'cut -d: -f3 /proc/{pid}/cgroup').strip()
+        self.sh(f'echo 1000 >/proc/{pid}/oom_score_adj; echo $$ >/sys/fs/cgroup/{group}/cgroup.procs; '
+                'exec python3 -c "hog = [b\'x\' * 2**20 for _ in range(2000)]"', None)
+        self.expect_exit(run, 1, r'etcd2.*\(out of memory\)')
+        self.expect_no_sidecar()
+
+    def test_skew_is_refused_for_a_member_with_a_seccomp_profile_of_its_own(self):
+        self.write('profile.json', '{"defaultAction":"SCMP_ACT_ALLOW","syscalls":[{"names":["memfd_create"],"action":"SCMP_ACT_KILL_PROCESS"}]}')
+        self.deploy(f'    security_opt: ["seccomp={self.folder}/profile.json"]\n')
+        pids = self.pids()
+        for option in '--dry-run', '--yes':
+            self.expect(f'{self.run_command} --nemesis clock-skew {option}', 3, 'its own seccomp profile may kill it')
+        self.sh(f'{self.run_command} --nemesis partition --dry-run')
+        self.assertEqual(self.pids(), pids)
 
     def test_an_exit_without_an_event_is_no_finding_and_no_pass(self):
         self.pass_events_through('cat >/dev/null')

@@ -64,9 +64,14 @@ std::string HostContainer::running_unit() const {
   return {};
 }
 
-DaemonExit exit_written_to(const std::filesystem::path& file) {
+DaemonExit exit_written_to(const std::filesystem::path& file, OomWatch& oom_watch) {
   for (const Instant until = steady_now() + std::chrono::seconds(5); steady_now() < until;) {
-    if (int status = 0; std::ifstream(file) >> status) return exit_of_container(status, /*is_out_of_memory=*/false);
+    std::ifstream events(file);
+    bool has_oom_event = false;
+    for (std::string word; events >> word; has_oom_event = has_oom_event || word == oom_event) {
+      if (int status = 0; std::istringstream(word) >> status)
+        return exit_of_container(status, has_oom_event || oom_watch.has_seen_kill());
+    }
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
   }
   return {};

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "wire/daemon_exit.hpp"
+#include "wire/oom_watch.hpp"
 
 namespace faultline::live::agent {
 
@@ -25,6 +26,6 @@ struct HostContainer {
 std::optional<HostContainer> container_of(pid_t server);
 
 // Waits a moment for the runtime. REQUIRES: the file gets the output of an exit_command(), and the server has ended.
-DaemonExit exit_written_to(const std::filesystem::path& file);
+DaemonExit exit_written_to(const std::filesystem::path& file, OomWatch& oom_watch);
 
 }  // namespace faultline::live::agent

@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include "adapters/live/clock/seccomp.hpp"
 #include "adapters/live/local/ports.hpp"
 #include "adapters/live/local/procfs.hpp"
 #include "saved_state.hpp"
@@ -82,6 +83,8 @@ MemberSurvey Member::survey() const {
     seen.container = host_container->name;
     if (host_container->has_restart_policy) seen.second_supervisor = host_container->running_unit();
   }
+  if (const auto harmless = clock::require_harmless_filters(pid); !harmless)
+    seen.clock_error = harmless.error().message;
   seen.bound_units = units_bound_to(unit());
   const std::vector<SocketEntry> sockets = sockets_of(find());
   for (const SocketEntry& socket : sockets) {

@@ -21,8 +21,9 @@ struct MemberSurvey {
   bool has_control_plane = false;        // A Kubernetes API server runs on the host.
   std::string container;                 // empty unless the host's runtime has it in one
   std::string second_supervisor;         // a unit that would restart that container, as its restart policy does
+  std::string clock_error;               // why its clocks cannot be skewed without a risk to it
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(MemberSurvey, pid, program, unit, addresses, tcp, udp, outgoing, bound_units,
-                                   has_control_plane, container, second_supervisor)
+                                   has_control_plane, container, second_supervisor, clock_error)
 
 }  // namespace faultline::live::agent

@@ -304,6 +304,8 @@ class ReachedHosts final : public MemberHosts {
                                      std::pair("packet", "queue_error"), std::pair("clock", "clock_error")}) {
       if (options_.kinds.contains(kind) && node.hello.contains(lack)) return refuse(kind, node.hello[lack], "");
     }
+    if (options_.kinds.contains("clock") && !survey.clock_error.empty() && !node.link.node().settable_clock)
+      return refuse("clock", survey.clock_error, seccomp_remedy);
     if (!options_.kinds.contains("kill")) return {};
     if (!survey.bound_units.empty())
       return refuse("kill",

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "adapters/features/containers/runtime.hpp"
+#include "adapters/features/deployment/agent/wire/oom_watch.hpp"
 #include "adapters/live/local/spawn.hpp"
 #include "history/base/phrases.hpp"
 #include "link/architecture.hpp"
@@ -32,6 +33,7 @@ class DockerContainer final : public MemberContainer {
     auto exits = ChildProcess::start(agent::exit_events_command(runtime_.program(), container_.id));
     if (!exits) return exits.error();
     exits_ = std::move(exits).value();
+    oom_watch_.emplace(container_.id, container_.pid);
     // It removes itself when its input ends, and may be doing that already.
     removal_ = {"/bin/sh", "-c", R"("$0" rm -f -v "$1" || { sleep 2; ! "$0" container inspect "$1"; })",
                 runtime_.program(), launch.name};
@@ -54,17 +56,25 @@ class DockerContainer final : public MemberContainer {
 
   // After a restart, `inspect` no longer has the status.
   std::optional<agent::DaemonExit> exit() override {
-    auto status = exits_->read_line(std::chrono::seconds(1));
+    auto status = next_status(std::chrono::seconds(1));
     const auto now = runtime_.inspect(container_.id);
     const bool has_ended = now && now.value().pid != container_.pid;
     // On a busy host, the event can come after `inspect` has shown the end.
-    if (!status && has_ended) status = exits_->read_line(std::chrono::seconds(5));
-    if (status) return agent::exit_of_container(std::atoi(status.value().c_str()), now && now.value().is_out_of_memory);
+    if (!status && has_ended) status = next_status(std::chrono::seconds(5));
+    const bool is_out_of_memory =
+        has_oom_event_ || (now && now.value().is_out_of_memory) || oom_watch_->has_seen_kill();
+    if (status) return agent::exit_of_container(std::atoi(status.value().c_str()), is_out_of_memory);
     if (!has_ended) return std::nullopt;
     return agent::DaemonExit{"ended for an unknown reason", true};
   }
 
  private:
+  Result<std::string> next_status(Duration limit) {
+    auto line = exits_->read_line(limit);
+    for (; line && line.value().starts_with(agent::oom_event); line = exits_->read_line(limit)) has_oom_event_ = true;
+    return line;
+  }
+
   Result<void> create_sidecar(const AgentLaunch& launch) const {
     const std::string member = "container:" + container_.id;
     std::vector<std::string> words = split(
@@ -88,6 +98,8 @@ class DockerContainer final : public MemberContainer {
   Inspected container_;
   std::string image_;
   std::unique_ptr<ChildProcess> exits_;  // prints the member's exit status
+  std::optional<agent::OomWatch> oom_watch_;
+  bool has_oom_event_ = false;
   std::vector<std::string> removal_;
   std::function<void()> note_removal_;
 };
@@ -138,6 +150,8 @@ Result<MemberContainers> find_containers(const MemberHostsOptions& options) {
       return Error::environment(fmt::format("the endpoints of both {} and {} match the container {}", other->second,
                                             member.name, container->name),
                                 "for containers on several hosts, give them the host's network and leave out --via");
+    if (options.kinds.contains("clock") && container->has_own_seccomp_profile)
+      return own_seccomp_profile("container " + container->name);
     found.push_back(std::make_unique<DockerContainer>(runtime.value(), *container, client, via.image));
   }
   return found;

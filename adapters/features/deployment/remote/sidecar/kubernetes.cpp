@@ -81,6 +81,7 @@ class Pod final : public MemberContainer {
     facts_.outlives_container =
         pod_["spec"].value("shareProcessNamespace", false) || pod_["spec"].value("hostPID", false);
     image_ = container.value("image", "");
+    seccomp_profile_ = container.value(Json::json_pointer("/securityContext/seccompProfile/type"), "");
     const Json probe = container.value("livenessProbe", Json::object());
     facts_.liveness_limit = std::chrono::seconds(probe.value("periodSeconds", 0) * probe.value("failureThreshold", 0));
   }
@@ -95,6 +96,7 @@ class Pod final : public MemberContainer {
     if (pod_["metadata"]["annotations"].contains("kubernetes.io/config.mirror"))
       return Error::environment(facts_.name + " is a static pod, which cannot get an ephemeral container",
                                 "leave out --via, so that Faultline logs in to its node");
+    if (options.kinds.contains("clock") && seccomp_profile_ == "Localhost") return own_seccomp_profile(facts_.name);
     if (auto proved = prove(options, member); !proved) return proved;
     choose_image();
     return add_sidecar("faultline-" + fresh_run_id(), {}, "?dryRun=All");
@@ -168,6 +170,8 @@ class Pod final : public MemberContainer {
   Result<void> add_sidecar(const std::string& name, const Words& arguments, const char* query) const {
     Json security{{"runAsUser", 0}, {"runAsNonRoot", false}};
     security["capabilities"]["add"] = cuts_ ? Words{"SYS_PTRACE", "NET_ADMIN"} : Words{"SYS_PTRACE"};
+    // The agent then tries the clock patch under the member's filter. A profile of the whole pod applies to it anyway.
+    if (seccomp_profile_ == "RuntimeDefault") security["seccompProfile"]["type"] = seccomp_profile_;
     Json pod = pod_;
     pod["metadata"].erase("resourceVersion");  // Its status may have changed since. Its uid still has to match.
     pod["spec"]["ephemeralContainers"].push_back({{"name", name},
@@ -227,7 +231,7 @@ class Pod final : public MemberContainer {
   Via via_;
   bool cuts_;
   Json pod_;  // as it was found
-  std::string name_, container_, image_;
+  std::string name_, container_, image_, seccomp_profile_;
 };
 
 // By name first, which a Role that is limited to the members' pods allows too.

@@ -15,6 +15,16 @@ namespace faultline::live::remote {
 inline constexpr const char* agent_in_sidecar = "/faultline-agent";
 inline constexpr const char* state_in_sidecar = "/faultline-state";
 
+inline constexpr const char* seccomp_remedy =
+    "leave out clock-skew, or log in to the member's host as root over SSH, without --via";
+
+// The agent counts seccomp filters, and would take the member's profile for its own.
+inline Error own_seccomp_profile(const std::string& container) {
+  return Error::environment("the fault 'clock' is not available in " + container +
+                                ": its own seccomp profile may kill it when its clocks are patched",
+                            seccomp_remedy);
+}
+
 struct AgentLaunch {
   std::string name;  // of the sidecar
   std::vector<std::string> arguments;

@@ -37,3 +37,24 @@ class MissingFaults(OnHosts):
         self.expect(f'faultline run {ON_HOSTS} --nemesis partition', 64, 'node n3: ')
         result = json.loads(self.sh(f'faultline run {ON_HOSTS} --preset partition --episodes 0 --time-limit 4s --rate 50/s --seed 1 --json', 2))
         self.assertEqual([(goal['name'], 'node n3: ' in goal['reason']) for goal in result['tested'] if goal.get('missing')], [('partition', True)], result['tested'])
+
+    def result_of(self, options):
+        result = json.loads(self.sh(f'faultline run {ON_HOSTS} {options} --rate 50/s --json', None))
+        self.assertIn(self.code, (0, 2), self.said)
+        return result
+
+    def test_a_run_does_without_the_unnamed_faults_that_a_host_lacks(self):
+        for options, wanted in ('', {'clock'}), ('--preset hunt --episodes 0 --without kill,pause,partition', {'clock', 'power', 'slow-sync', 'crash', 'disk'}):
+            with self.subTest(options):
+                result = self.result_of(f'{options} --time-limit 6s --seed 1')
+                self.assertEqual({goal['name'] for goal in result['tested'] if goal.get('missing')}, wanted, result['tested'])
+                self.assertTrue(any(fault['bit'] for fault in result['faults']), result['faults'])
+
+    def test_a_preset_takes_the_clock_disk_and_packet_faults_of_hosts_that_have_them(self):
+        self.inventory()
+        others = 'kill,pause,partition,rolling,clog,slow-sync,crash,disk,clock,power,packet'.split(',')
+        for group in 'clock', 'power', 'packet':
+            with self.subTest(group):
+                without = ','.join(other for other in others if other != group)
+                result = self.result_of(f'--preset hunt --episodes 0 --without {without} --time-limit 8s --seed 1')
+                self.assertTrue(any(goal['name'] == group and goal['count'] > 0 for goal in result['tested']), result['tested'])
