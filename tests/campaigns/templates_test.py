@@ -187,7 +187,8 @@ def trim(bench):
     for megabytes in range(len(names), 0, -1):
         assert bench.shell(f'{command} {megabytes}', bench.folder) == 0
         assert [name for name in names if (night / name).exists()] == names[-megabytes:], megabytes
-    assert [name for name in (night / 'left-out.txt').read_text().splitlines() if name in names] == names[:-1]
+    assert [name for name in (night / 'left-out.txt').read_text().splitlines() if name in names] == names[:5] + names[6:-1]
+    assert gzip.decompress((night / f'{names[5]}.gz').read_bytes()) == bytes(900_000)
     assert gzip.decompress((night / 'results.jsonl.gz').read_bytes()) == records
 
 
