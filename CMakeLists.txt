@@ -72,7 +72,7 @@ set(FAULTLINE_FAST_ROOMS raft_core raft_kv raft_storage raft_host raft_gateway s
                          base protocols)
 # Where the runs of suites and hunts spend theirs: in relaying and reading messages, in playing steps, and in the requests of
 # clients and probes.
-set(FAULTLINE_FAST_LIVE_ROOMS live http systems_clients wire wire_formats nemesis history workloads base)
+set(FAULTLINE_FAST_LIVE_ROOMS live secrets http systems_clients wire wire_formats nemesis history workloads base)
 
 # Inside another project only what that links is built.
 set(on_demand "")

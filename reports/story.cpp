@@ -397,17 +397,24 @@ std::vector<FaultCoverage> fault_coverage(const History& history) {
   return kinds;
 }
 
-std::string report_file(const ReportInput& input) {
-  return input.run && input.report_path.empty() ? input.run->directory + "/report.html" : input.report_path;
+namespace {
+
+// The file that an option names, or else that of the run's directory. Empty if there is none.
+std::string file_of_result(const ReportInput& input, const std::string& named, const std::string& name_in_run) {
+  if (!input.run || !named.empty()) return named;
+  return std::ranges::contains(input.missing_files, name_in_run) ? "" : input.run->directory + "/" + name_in_run;
 }
 
+}  // namespace
+
+std::string report_file(const ReportInput& input) { return file_of_result(input, input.report_path, "report.html"); }
+
 std::string minimal_file(const ReportInput& input) {
-  return input.run && input.minimal_path.empty() ? input.run->directory + "/minimal.jsonl" : input.minimal_path;
+  return file_of_result(input, input.minimal_path, "minimal.jsonl");
 }
 
 std::string certificate_file(const ReportInput& input) {
-  return input.run && input.certificate_path.empty() ? input.run->directory + "/certificate.json"
-                                                     : input.certificate_path;
+  return file_of_result(input, input.certificate_path, "certificate.json");
 }
 
 std::string history_file(const ReportInput& input) {

@@ -12,6 +12,7 @@
 #include <cstdlib>
 #include <fstream>
 
+#include "adapters/live/secrets/secret_search.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "history/base/ci_commands.hpp"
 #include "line_breaks.hpp"
@@ -64,9 +65,10 @@ std::size_t width_of(std::FILE* stream) {
 }
 
 // A file gets whole lines, so that a search finds them.
-void put_prose(std::FILE* stream, std::string_view text) {
+void put_prose(std::FILE* stream, std::string_view prose) {
+  const std::string text = live::mask_in_own_text(std::string(prose));
   const std::size_t width = width_of(stream);
-  put(stream, width == 0 ? std::string(text) : break_between_words(text, width, called_as()));
+  put(stream, width == 0 ? text : break_between_words(text, width, called_as()));
 }
 
 }  // namespace
@@ -88,8 +90,10 @@ void Console::erase_line() {
 }
 
 void Console::event(std::string_view kind, std::string_view text) {
-  const nlohmann::ordered_json line{
-      {"time", watch_.elapsed().count()}, {"event", kind}, {"phase", phase_}, {"text", escape_controls(text)}};
+  const nlohmann::ordered_json line{{"time", watch_.elapsed().count()},
+                                    {"event", kind},
+                                    {"phase", phase_},
+                                    {"text", escape_controls(live::mask_in_own_text(std::string(text)))}};
   put(stderr, line.dump() + "\n");
 }
 

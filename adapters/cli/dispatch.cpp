@@ -10,7 +10,9 @@
 #include <cstdlib>
 #include <exception>
 
+#include "adapters/live/secrets/secret_search.hpp"
 #include "adapters/options/command_line.hpp"
+#include "adapters/options/output_options.hpp"
 #include "adapters/options/suggestions.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/launcher.hpp"
@@ -79,7 +81,9 @@ int call(const VerbSpec& verb, const std::vector<std::string>& words, const Comm
                                    "use `faultline`; an installed one needs `faultline-full` beside it"),
                 console);
   }
+  if (auto may_write = check_outputs(verb, settings.value()); !may_write) return fail(may_write.error(), console);
   const bool only_computes = verb.name == "check" || verb.name == "verify" || verb.name == "sim";
+  if (!only_computes) live::declare_secrets_of_environment();
   if (only_computes && !settings.value().flag("quiet")) advise_optimised_build_when_slow();
   const int code = command->second(settings.value(), console);
   if (code == unknown_exit && verb.name == "check" && settings.value().given("time-limit")) advise_optimised_build();

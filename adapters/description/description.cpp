@@ -11,7 +11,7 @@
 #include <faultline/nemesis.hpp>
 #include <faultline/text.hpp>
 
-#include "adapters/live/secrets/secrets.hpp"
+#include "adapters/live/secrets/secret_search.hpp"
 #include "adapters/platform/toml_text.hpp"
 #include "globs.hpp"
 #include "history/base/phrases.hpp"
@@ -492,7 +492,10 @@ void declare_secrets(const Description& system) {
   for (const Parameter& parameter : system.parameters) {
     if (const char* secret = parameter.variable.empty() ? nullptr : std::getenv(parameter.variable.c_str()))
       live::declare_secret(secret);
+    if (live::is_secret(parameter.name, parameter.usual)) live::declare_secret(parameter.usual);
   }
+  live::declare_secrets_in(system.resolved, live::TextKind::configuration, system.file.parent_path());
+  std::ranges::for_each(system.own_files, live::declare_secrets_of_file);
 }
 
 std::optional<std::string> lines_for(const Description& system, std::string_view package) {

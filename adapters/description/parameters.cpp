@@ -7,6 +7,7 @@
 
 #include <faultline/text.hpp>
 
+#include "adapters/live/secrets/secret_variables.hpp"
 #include "adapters/platform/toml_text.hpp"
 
 namespace faultline::systems {
@@ -69,7 +70,7 @@ Result<void> choose(std::vector<Parameter>& parameters, const std::string& name,
   }
   if (!parameter->variable.empty())
     return refuse("it is a secret, and the run would record it", "set the variable " + parameter->variable);
-  if (!allows(*parameter, value))
+  if (!allows(*parameter, live::reveal_secrets(value)))
     return refuse(fmt::format("'{}' is not one of its values", escape_controls(value)),
                   fmt::format("it has: {}", fmt::join(parameter->values, ", ")));
   parameter->value = value;
@@ -103,7 +104,7 @@ Result<std::vector<Parameter>> read_parameters(const toml::table& top, const Tex
   }
   for (const Parameter& parameter : parameters) {
     const char* secret = parameter.variable.empty() ? nullptr : std::getenv(parameter.variable.c_str());
-    reading.parameters[parameter.name] = secret == nullptr ? parameter.value : secret;
+    reading.parameters[parameter.name] = secret == nullptr ? live::reveal_secrets(parameter.value) : secret;
   }
   return parameters;
 }

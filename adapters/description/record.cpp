@@ -10,6 +10,7 @@
 
 #include <faultline/text.hpp>
 
+#include "adapters/live/secrets/secrets.hpp"
 #include "history/base/phrases.hpp"
 #include "history/base/sha256.hpp"
 
@@ -44,12 +45,15 @@ std::string record_of(const Description& system) {
   std::string text =
       fmt::format("# {} as this run tested it, and digests of its files.\n", escape_controls(system.file.string()));
   for (const auto& file : system.own_files) text += digest_line(system, file);
-  return text + "\n" + system.resolved;
+  return text + "\n" + live::mask_secrets(system.resolved);
 }
 
 std::vector<std::string> changed_since(const std::string& record, const Description& system) {
   std::vector<std::string> changed;
-  if (!record.ends_with("\n\n" + system.resolved)) changed.push_back(name_beside(system, system.file));
+  // Masking keeps the length of a secret.
+  const std::string_view recorded = std::string_view(record).substr(std::min(record.find("\n\n") + 2, record.size()));
+  const auto may_be_same = [](char then, char now) { return then == now || then == '*'; };
+  if (!std::ranges::equal(recorded, system.resolved, may_be_same)) changed.push_back(name_beside(system, system.file));
   for (const auto& file : system.own_files) {
     if (record.find(digest_line(system, file)) == std::string::npos) changed.push_back(name_beside(system, file));
   }

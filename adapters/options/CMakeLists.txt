@@ -1,5 +1,9 @@
+# The secrets of a live run. The options that hold them are read in every program.
+faultline_room(secrets EXPORTED LIGHT SANITIZED DIR ../live/secrets DEPENDS history
+               PRIVATE fmt::fmt $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+
 # The table of options, and the settings that a command line or a file gives them. Of the targets it knows the facts alone.
-faultline_room(options EXPORTED LIGHT SANITIZED DEPENDS checker workloads nemesis platform PRIVATE fmt::fmt tomlplusplus::tomlplusplus)
+faultline_room(options EXPORTED LIGHT SANITIZED DEPENDS checker workloads nemesis platform secrets PRIVATE fmt::fmt tomlplusplus::tomlplusplus)
 target_include_directories(faultline_options PRIVATE ../live)
 include(OptionNames.cmake)
 faultline_option_names(faultline_options)

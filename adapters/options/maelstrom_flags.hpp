@@ -36,7 +36,7 @@ inline std::vector<OptionSpec> maelstrom_flags(std::string workloads) {
       heading("Runs and their logs"),
       {"test-count", number, "N", "1", "number of runs; the first that does not pass is the last", ""},
       {"seed", number, "SEED", "", "seed of the workload and the faults (default: random)", ""},
-      {"out", text, "DIR", "runs", "parent directory of the run directories", ""},
+      writing(Output::runs, {"out", text, "DIR", "runs", "parent directory of the run directories", ""}),
       {"log-stderr", flag, "", "", "print the nodes' stderr after the run", ""},
       {"log-net-send", flag, "", "", "print the messages after the run", ""},
       {"log-net-recv", flag, "", "", "print the delivered messages after the run", ""},

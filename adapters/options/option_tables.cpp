@@ -217,7 +217,8 @@ std::vector<OptionSpec> fault_and_check_options() {
        "duration of the workload and the faults; with a command, its limit (then 1h by default)", "", usual, hunt_too},
       {"seed", number, "SEED", "", "seed of the workload and the faults (default: random)", "", usual, run_only,
        no_runs},
-      {"out", text, "DIR", "runs", "parent directory of the run directories", "", usual, run_only, no_runs},
+      writing(Output::runs,
+              {"out", text, "DIR", "runs", "parent directory of the run directories", "", usual, run_only, no_runs}),
       heading("Checking"),
       {"online", flag, "", "", "check the history during the run, and stop as soon as it is invalid", "", usual},
       {"keep-going", flag, "", "", "with --online: report the finding, and run to the end", "", rare, run_only,
@@ -336,9 +337,11 @@ std::vector<OptionSpec> check_options() {
       {"durable", flag, "", "", "report an acknowledged append that is in no final read, at every level", ""},
       {"stop-at-first", flag, "", "", "stop at the first invalid key, and leave the others undecided", ""},
       heading("Files to write"),
-      {"report", text, "FILE", "", "write the HTML report", "", usual},
-      {"minimal", text, "FILE", "", "write the smallest counterexample found, as a history", "", usual},
-      {"certificate", text, "FILE", "", "write the certificate of the verdict, for `faultline verify`", ""},
+      writing(Output::page, {"report", text, "FILE", "", "write the HTML report", "", usual}),
+      writing(Output::minimal_history,
+              {"minimal", text, "FILE", "", "write the smallest counterexample found, as a history", "", usual}),
+      writing(Output::certificate,
+              {"certificate", text, "FILE", "", "write the certificate of the verdict, for `faultline verify`", ""}),
   });
   return joined(meaning_options(), own);
 }
@@ -349,14 +352,17 @@ std::vector<OptionSpec> shrink_options() {
       {"faults", flag, "", "",
        "shrink the faults of a live run, by running it again with fewer; --time-limit is then 10m", "", usual},
       {"time-limit", duration, "DURATION", "60s", "time limit for checking and shrinking", "", usual},
-      {"out", text, "FILE", "",
-       "output file (default: minimal.jsonl); a simulated run gets scenario.json, the file of a run goes into its "
-       "directory, and with --faults it is a directory",
-       "", usual},
+      writing(
+          Output::checked_later,
+          {"out", text, "FILE", "",
+           "output file (default: minimal.jsonl); a simulated run gets scenario.json, the file of a run goes into its "
+           "directory, and with --faults it is a directory",
+           "", usual}),
       finding_option(),
       {"candidates", number, "N", "2000", "maximum number of smaller schedules to try", ""},
       parallel_trials_option(),
-      {"save", text, "FILE", "", "also save the scenario of a simulated run as a regression test", ""},
+      writing(Output::scenario,
+              {"save", text, "FILE", "", "also save the scenario of a simulated run as a regression test", ""}),
       deterministic_option(),
   });
   return joined(own, meaning_options());
@@ -437,7 +443,8 @@ std::vector<OptionSpec> sim_options() {
       {"keep-going", flag, "", "", "run all seeds, and count those with a finding", "", usual, run_only, no_runs},
       {"threads", number, "N", "0", "number of seeds to run in parallel; 0 uses all cores", "", rare, run_only,
        no_runs},
-      {"out", text, "DIR", "runs", "parent directory of the runs that have a finding", "", usual, run_only, no_runs},
+      writing(Output::runs, {"out", text, "DIR", "runs", "parent directory of the runs that have a finding", "", usual,
+                             run_only, no_runs}),
       heading("Each run"),
       {"workload", choice, "WORKLOAD", "", "workload that the clients run (default: random per seed)",
        simulated.workloads, usual},
@@ -475,24 +482,28 @@ std::vector<OptionSpec> replay_options() {
        "replay a live run up to N times, until the finding recurs (default: 1); with --confirm, --bisect or a saved "
        "finding, the default is what its rate requires",
        "", usual},
-      {"save", text, "PATH", "",
-       "run nothing, and save the finding as a regression test: in FILE.toml, or in a directory", "", usual},
+      writing(Output::checked_later,
+              {"save", text, "PATH", "",
+               "run nothing, and save the finding as a regression test: in FILE.toml, or in a directory", "", usual}),
       {"bisect", flag, "", "",
        "as --confirm, with the exit codes of `git bisect run`: 125 if the system cannot be tested", ""},
       parallel_trials_option(),
-      {"out", text, "DIR", "runs", "parent directory of the run directories of live runs", ""},
+      writing(Output::runs, {"out", text, "DIR", "runs", "parent directory of the run directories of live runs", ""}),
       {"check-time-limit", duration, "DURATION", "60s", "time limit of the check; the verdict is then unknown", ""},
   });
 }
 
 std::vector<OptionSpec> campaign_options() {
   return {
-      {"out", text, "DIR", "", "output directory, or an earlier one to resume (default: campaigns/NAME/UTC)", "",
-       usual},
+      writing(Output::campaign,
+              {"out", text, "DIR", "", "output directory, or an earlier one to resume (default: campaigns/NAME/UTC)",
+               "", usual}),
       {"shard", text, "I/N", "", "run shard I of N (default: from the CI's environment variables, or all runs)", "",
        usual},
-      {"history", text, "DIR", "",
-       "directory that keeps a small file per campaign, for trends (default: from the campaign file)", "", usual},
+      writing(
+          Output::nights,
+          {"history", text, "DIR", "",
+           "directory that keeps a small file per campaign, for trends (default: from the campaign file)", "", usual}),
       {"budget", duration, "DURATION", "",
        "time after which no run starts (default: budget.total of the campaign file)", "", usual},
       {"parallel", number, "N", "", "number of parallel runs (default: from the campaign file, or one per core)", "",
@@ -514,7 +525,8 @@ std::vector<OptionSpec> hunt_options() {
       {"known", text, "FILE.toml", "",
        "findings that do not fail the hunt, as [[known]] tables of a campaign; `etcd` names the shipped list", "",
        usual},
-      {"out", text, "DIR", "", "output directory, or an earlier one to resume (default: hunts/NAME/UTC)", "", usual},
+      writing(Output::campaign, {"out", text, "DIR", "",
+                                 "output directory, or an earlier one to resume (default: hunts/NAME/UTC)", "", usual}),
       {"parallel", number, "N", "", "number of parallel runs (default: as many as keep the cores busy)", "", usual},
       {"seed", number, "SEED", "", "seed from which the seeds of the runs are derived (default: random)", ""},
       {"time-limit", duration, "DURATION", "", "duration of one run (default: 80 election times, at least 25s)", ""},
@@ -523,8 +535,9 @@ std::vector<OptionSpec> hunt_options() {
        ""},
       heading("In CI"),
       {"shard", text, "I/N", "", "hunt as shard I of N (default: from the CI's environment variables)", ""},
-      {"history", text, "DIR", "",
-       "directory that keeps a small file per hunt, to distinguish new findings from old ones", ""},
+      writing(Output::nights,
+              {"history", text, "DIR", "",
+               "directory that keeps a small file per hunt, to distinguish new findings from old ones", ""}),
   });
   return with_options_of_runs(hunt_too, own);
 }
@@ -537,7 +550,7 @@ std::vector<OptionSpec> suite_options() {
        "run only these tests, several times each; a name is TEST, TEST:VARIANT or TEST:VARIANT:RESTART", "", usual},
       {"failed", flag, "", "",
        "run again what failed or was not tested last time; it reads the last result, or that in --out", "", usual},
-      {"out", text, "DIR", "", "output directory (default: suites/NAME/UTC)", "", usual},
+      writing(Output::suite, {"out", text, "DIR", "", "output directory (default: suites/NAME/UTC)", "", usual}),
       {"parallel", number, "N", "", "number of parallel clusters (default: as many as keep the cores busy)", "", usual},
       {"seed", number, "SEED", "", "seed from which the seeds of the runs are derived (default: random)", ""},
       {"workload", choice, "WORKLOAD", "", "requests of the tests (default: the first that the system supports)",
@@ -559,7 +572,8 @@ std::vector<OptionSpec> suite_options() {
 
 std::vector<OptionSpec> bundle_options() {
   return {
-      {"out", text, "DIR", "finding", "output directory; it must be new or empty", "", usual},
+      writing(Output::checked_later,
+              {"out", text, "DIR", "finding", "output directory; it must be new or empty", "", usual}),
       {"replace", flag, "", "", "replace what the output directory has, once the new copy is complete", "", usual},
       with_role(finding_option(), usual),
   };
@@ -567,9 +581,11 @@ std::vector<OptionSpec> bundle_options() {
 
 std::vector<OptionSpec> merge_options() {
   return {
-      {"out", text, "DIR", "merged", "output directory", "", usual},
-      {"history", text, "DIR", "",
-       "directory that keeps a small file per campaign, for trends (default: from the campaign file)", "", usual},
+      writing(Output::checked_later, {"out", text, "DIR", "merged", "output directory", "", usual}),
+      writing(
+          Output::nights,
+          {"history", text, "DIR", "",
+           "directory that keeps a small file per campaign, for trends (default: from the campaign file)", "", usual}),
   };
 }
 

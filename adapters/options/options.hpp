@@ -11,6 +11,8 @@
 #include <string_view>
 #include <vector>
 
+#include "adapters/platform/outputs.hpp"
+
 namespace faultline::cli {
 
 enum class OptionKind {
@@ -55,7 +57,14 @@ struct OptionSpec {
   Parents parents = Parents::run_only;
   Heirs heirs = Heirs::planned_runs;
   std::string_view section = "Options";  // its heading in --help-all
+  Output writes = Output::none;          // what is written at the path that it names
 };
+
+// For the row of an option that names an output.
+inline OptionSpec writing(Output output, OptionSpec row) {
+  row.writes = output;
+  return row;
+}
 
 // A row of the table that is no option. It begins a section.
 inline OptionSpec heading(std::string_view title) {

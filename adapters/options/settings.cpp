@@ -12,11 +12,13 @@
 #include <iterator>
 #include <utility>
 
+#include "adapters/live/secrets/secret_variables.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/toml_text.hpp"
 #include "command_line.hpp"
 #include "password.hpp"
+#include "secret_options.hpp"
 #include "shipped.hpp"
 #include "suggestions.hpp"
 #include "units.hpp"
@@ -180,10 +182,34 @@ void Settings::assign(std::string_view name, const std::string& text, const std:
   }
   // These add up, and of equal names the last one holds.
   if (given(name) && (name == "mvcc" || name == "maelstrom" || name == "avoid" || name == "server-flags")) {
-    values_[std::string(name)] += (name == "server-flags" ? " " : ",") + text;
+    values_[std::string(name)] += (name == "server-flags" ? " " : ",") + concealed_value(name, text);
     return;
   }
-  values_[std::string(name)] = name == "user" ? keep_password_of(text) : with_usual_names(*option, text);
+  set(name, name == "user" ? keep_password_of(text) : with_usual_names(*option, text));
+}
+
+void Settings::set(OptionName name, const std::string& text) {
+  values_[std::string(name)] = concealed_value(name, text);
+}
+
+void Settings::set_parameter(const std::string& name, const std::string& text) {
+  parameters_[name] = concealed_value("parameters." + name, text);
+}
+
+Result<void> Settings::require_secrets() const {
+  std::vector<std::string> needs, variables;
+  const auto add = [&](const std::string& holder, const std::string& text) {
+    for (const std::string& variable : live::unset_secret_variables(text)) {
+      needs.push_back(fmt::format("  {}: {}", holder, escape_controls(text)));
+      variables.push_back(variable);
+    }
+  };
+  for (const auto& [name, text] : values_) add("--" + name, text);
+  for (const auto& [name, text] : parameters_) add("the parameter " + name, text);
+  if (variables.empty()) return {};
+  needs.erase(std::ranges::unique(needs).begin(), needs.end());
+  return Error::bad_input("this run needs a secret that was not stored with it:\n" + join(needs, "\n"),
+                          "set the environment variable " + join(variables, " and "));
 }
 
 namespace {
@@ -468,7 +494,9 @@ std::string Settings::description_path() const {
   return given("system") ? text("system") : (catalogue_directory(text("target")) / "system.toml").string();
 }
 
-std::string Settings::text(OptionName name) const {
+std::string Settings::text(OptionName name) const { return live::reveal_secrets(concealed_text(name)); }
+
+std::string Settings::concealed_text(OptionName name) const {
   if (const std::string* text = find(name)) return *text;
   const OptionSpec* option = find_option(*verb_, name);
   FL_ASSERT(option != nullptr);
@@ -519,10 +547,13 @@ std::optional<std::string> Settings::nemesis_parameter(std::string_view package,
   return found->second;
 }
 
-std::string Settings::to_toml(bool with_defaults) const {
+std::string Settings::to_toml(bool with_defaults, bool with_secrets) const {
+  const auto stored = [with_secrets](const std::string& text) {
+    return with_secrets ? live::reveal_secrets(text) : text;
+  };
   toml::table table;
   for (const OptionSpec& option : verb_->options) {
-    const std::string text = with_defaults || given(option.name) ? this->text(option.name) : "";
+    const std::string text = with_defaults || given(option.name) ? stored(concealed_text(option.name)) : "";
     if (text.empty() || (option.name == "nemesis" && !nemesis_.empty()) || (option.name == "target" && given("system")))
       continue;
     if (option.kind == OptionKind::flag) {
@@ -548,7 +579,7 @@ std::string Settings::to_toml(bool with_defaults) const {
     table.insert("nemesis", std::move(packages));
   }
   toml::table parameters;
-  parameters.insert(parameters_.begin(), parameters_.end());
+  for (const auto& [name, text] : parameters_) parameters.insert(name, stored(text));
   if (!parameters.empty()) table.insert("parameters", std::move(parameters));
   return toml_text(table);
 }

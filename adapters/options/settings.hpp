@@ -40,6 +40,10 @@ class Settings {
   [[nodiscard]] bool asks_for(OptionName name) const;
   [[nodiscard]] bool flag(OptionName name) const;
   [[nodiscard]] std::string text(OptionName name) const;
+  // As it is stored or passed on to a child run: with a reference in place of each secret; see secret_options.hpp.
+  [[nodiscard]] std::string concealed_text(OptionName name) const;
+  // Bad input if a stored secret is not known, because its variable is not set.
+  [[nodiscard]] Result<void> require_secrets() const;
   [[nodiscard]] std::uint64_t number(OptionName name) const;
   [[nodiscard]] Duration duration(OptionName name) const;
   [[nodiscard]] std::optional<Duration> optional_duration(OptionName name) const;
@@ -57,7 +61,7 @@ class Settings {
   [[nodiscard]] bool is_described() const { return given("system") || is_from_catalogue(); }
   // REQUIRES: is_described().
   [[nodiscard]] std::string description_path() const;
-  // Of the description, by name.
+  // Of the description, by name, with their secrets concealed.
   [[nodiscard]] const std::map<std::string, std::string>& parameters() const { return parameters_; }
   // Whether `--set NAME=…` was taken for the option of that name.
   [[nodiscard]] bool is_option_set_by_key(const std::string& name) const { return set_by_key_.contains(name); }
@@ -66,14 +70,15 @@ class Settings {
   [[nodiscard]] const std::vector<std::string>& deferred_keys() const { return deferred_keys_; }
   Result<void> set_keys(const std::vector<std::string>& pairs);
 
-  void set_parameter(const std::string& name, std::string text) { parameters_[name] = std::move(text); }
-  void set(OptionName name, std::string text) { values_[std::string(name)] = std::move(text); }
+  void set_parameter(const std::string& name, const std::string& text);
+  void set(OptionName name, const std::string& text);
   void set_nemesis_parameter(const std::string& dotted, std::string text) { nemesis_[dotted] = std::move(text); }
   void unset(OptionName name) { values_.erase(std::string(name)); }
   void unset_nemesis_parameter(const std::string& dotted) { nemesis_.erase(dotted); }
 
-  // All values, resolved, as a configuration that repeats the run.
-  [[nodiscard]] std::string to_toml(bool with_defaults = true) const;
+  // All values, resolved, as a configuration that repeats the run. Only a guest, which inherits no variables, needs
+  // it with the secrets.
+  [[nodiscard]] std::string to_toml(bool with_defaults = true, bool with_secrets = false) const;
 
  private:
   explicit Settings(const VerbSpec& verb) : verb_(&verb) {}

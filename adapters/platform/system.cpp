@@ -111,20 +111,23 @@ std::map<std::string, std::string> tool_versions() {
   return {{"version", FAULTLINE_VERSION}, {"commit", FAULTLINE_COMMIT}, {"compiler", FAULTLINE_COMPILER}};
 }
 
-Result<void> write_file(const std::filesystem::path& path, const std::function<void(const Sink&)>& produce) {
-  // A pipe or a device is written to as it is; in its place a file would do harm.
+bool is_stream(const std::filesystem::path& path) {
   std::error_code ignored;
-  const auto kind = std::filesystem::status(path, ignored).type();
-  const bool in_place = kind != std::filesystem::file_type::regular && kind != std::filesystem::file_type::not_found &&
-                        kind != std::filesystem::file_type::none;
-  const std::string temporary = in_place ? path.string() : fmt::format("{}.{}.part", path.string(), ::getpid());
+  const std::filesystem::path directory = path.parent_path();
+  const bool is_in_dev = directory == "/dev" || directory == "/dev/fd" || directory == "/proc/self/fd";
+  return std::filesystem::is_other(path, ignored) || (is_in_dev && std::filesystem::exists(path, ignored));
+}
+
+Result<void> write_file(const std::filesystem::path& path, const std::function<void(const Sink&)>& produce) {
+  const bool in_place = is_stream(path);
+  const std::string temporary = in_place ? path.string() : fmt::format("{}.{:x}.part", path.string(), random_seed());
   const auto failed = [&](const char* what) {
     const Error error = Error::environment(fmt::format("{}: cannot {}: {}", path.string(), what, std::strerror(errno)),
                                            "check that the directory exists, is writable and has free space");
     if (!in_place) ::unlink(temporary.c_str());
     return error;
   };
-  const int file = ::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+  const int file = ::open(temporary.c_str(), O_WRONLY | O_CLOEXEC | (in_place ? O_APPEND : O_CREAT | O_EXCL), 0644);
   if (file < 0) return failed("create it");
   int problem = 0;
   produce([&](std::string_view bytes) {

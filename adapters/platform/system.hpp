@@ -39,6 +39,8 @@ std::uint64_t random_seed();
 // {"version","commit","compiler"}
 std::map<std::string, std::string> tool_versions();
 
+// Whether the path names a pipe, a device or an open descriptor, such as /dev/stdout. Those are written to, and not replaced.
+bool is_stream(const std::filesystem::path& path);
 // Writes the whole file or none of it: a temporary file beside it, renamed.
 Result<void> write_file(const std::filesystem::path& path, std::string_view bytes);
 // The same for what comes in pieces: `produce` calls its argument with each.

@@ -1,7 +1,9 @@
 #include "live_run.hpp"
 
+#include <faultline/formats.hpp>
 #include <faultline/journal.hpp>
 
+#include "adapters/platform/system.hpp"
 #include "parts/parts.hpp"
 #include "probing.hpp"
 #include "record/node_logs.hpp"
@@ -115,6 +117,24 @@ void conclude(RunResult& result, LiveRun& run, const RunParts& parts, const Worl
   if (run.lost) result.failure = run.lost;
 }
 
+// Once its data has been deleted, the system seems to have lost it. So the history ends where the data was last seen.
+Result<void> end_history_at_deletion(RunResult& result, LiveRun& run, const World& clock) {
+  const Instant now = clock.now();
+  const auto since = run.target.time_since_deletion();
+  if (!since) return {};
+  result.failure = run.target.lost();
+  run.online.reset();
+  History kept;
+  std::string lines;
+  for (EventIndex index = 0; index < result.history.size() && result.history.time(index) < now - *since; ++index) {
+    const Event event = result.history.event(index);
+    lines += native_line(index, event);
+    if (auto appended = kept.append(event); !appended) return appended.error();
+  }
+  result.history = std::move(kept);
+  return write_file(run.directory.file("history.jsonl"), lines);
+}
+
 }  // namespace
 
 Result<RunResult> run_live(LiveRun& run) {
@@ -142,6 +162,7 @@ Result<RunResult> run_live(LiveRun& run) {
   }
   RunResult result = faultline::run(std::move(loop.plan), *loop.world, loop.options);
   conclude(result, run, parts, live, journal.value());
+  if (auto ended = end_history_at_deletion(result, run, live); !ended) return ended.error();
   return result;
 }
 

@@ -8,6 +8,7 @@
 
 #include "adapters/live/leftovers/mounts.hpp"
 #include "adapters/live/secrets/masking.hpp"
+#include "adapters/platform/outputs.hpp"
 #include "extension.hpp"
 #include "history/base/phrases.hpp"
 #include "live_run.hpp"
@@ -57,7 +58,8 @@ void discard(const RunDirectory& directory) {
   std::error_code ignored;
   if (live::remove_tree(directory.path())) std::filesystem::remove(directory.path().parent_path(), ignored);
   const std::filesystem::path latest = directory.path().parent_path().parent_path() / "latest";
-  if (!std::filesystem::exists(latest, ignored)) std::filesystem::remove(latest, ignored);
+  if (!std::filesystem::exists(latest, ignored) && may_replace_latest(latest.parent_path()))
+    std::filesystem::remove(latest, ignored);
 }
 
 Result<void> settle_with_hosts(RunConfig& config, const live::Machines& hosts,

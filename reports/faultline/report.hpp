@@ -161,6 +161,7 @@ struct ReportInput {
   // Files that were asked for and could not be written, with the reason: said beside the verdict, never instead of it. A verdict that
   // would be valid then has the exit code of a harness failure.
   std::vector<std::string> unwritten;
+  std::vector<std::string> missing_files = {};  // the names of those among them that belong in the run directory
   std::optional<RunInfo> run;
   std::optional<OnlineInfo> online;  // of a run that was watched
   // Findings beside those of the verdict: node_findings() of a live run, the detectors' of a simulated one. The first counts

@@ -40,8 +40,8 @@ int worse(int a, int b) {
 // What cannot be written is not named in the report. The page comes last, for it names the others.
 void write_requested(const Settings& settings, ReportInput& input, const std::optional<Certificate>& certificate,
                      Console& console) {
-  if (settings.given("certificate") && certificate &&
-      !keep_or_tell(write_file(input.certificate_path, to_json(*certificate)), input, console))
+  if (!certificate || (settings.given("certificate") &&
+                       !keep_or_tell(write_file(input.certificate_path, to_json(*certificate)), input, console)))
     input.certificate_path.clear();
   if (settings.given("minimal") && !input.verdict->anomalies.empty()) {
     const std::string minimal = render_minimal_jsonl(*input.history, input.verdict->anomalies.front());

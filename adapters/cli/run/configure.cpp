@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <faultline/online.hpp>
 
+#include "adapters/live/secrets/secret_search.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/run/missing_faults.hpp"
 #include "adapters/run/sampling.hpp"
@@ -298,6 +299,9 @@ Result<runner::RunConfig> configure_run(Settings given, const Schedule* schedule
   if (auto present = require_features(settings); !present) return present.error();
   if (auto present = require_feature(has_schedule && !schedule->episodes.empty() ? "suite" : ""); !present)
     return present.error();
+  if (auto known = settings.require_secrets(); !known) return known.error();
+  for (const char* file : option_names("compose", "inventory", "actions-file"))
+    live::declare_secrets_of_file(settings.text(file));
   if (auto fitting = check_option_pairs(settings, has_schedule); !fitting) return fitting.error();
   if (auto settled = settle_model_program(settings); !settled) return settled.error();
   settle_required_faults(settings, has_schedule);

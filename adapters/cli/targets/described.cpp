@@ -10,6 +10,7 @@
 
 #include <algorithm>
 
+#include "adapters/options/secret_options.hpp"
 #include "adapters/options/units.hpp"
 #include "next_versions.hpp"
 #include "run/features.hpp"
@@ -76,7 +77,11 @@ Result<void> settle_parameters(Settings& settings, const systems::Description& s
           fmt::format("--set {}: that is both an option and a parameter of {}", parameter.name, system.name),
           fmt::format("write --{0} for the option, or --set parameters.{0}=VALUE", parameter.name));
     }
-    if (parameter.variable.empty()) settings.set_parameter(parameter.name, parameter.value);
+    // A replay finds the default in the description again, and need not ask for a secret in it.
+    const bool is_usual = !settings.parameters().contains(parameter.name);
+    const bool has_secret = concealed_value("parameters." + parameter.name, parameter.value) != parameter.value;
+    if (parameter.variable.empty() && !(is_usual && has_secret))
+      settings.set_parameter(parameter.name, parameter.value);
   }
   return {};
 }

@@ -14,20 +14,29 @@ struct ServiceMount {
   bool is_bind = false, is_read_only = false;
 };
 
-// Anonymous volumes and tmpfs are left out.
+// Nothing for an anonymous volume or a tmpfs.
+std::optional<ServiceMount> mount_of(const Json& entry) {
+  const auto parts = split(scalar_text(entry), ':');
+  if (parts.size() > 1) {
+    const bool is_read_only = parts.size() > 2 && std::ranges::contains(split(parts[2], ','), "ro");
+    return ServiceMount{parts[0], parts[0].find_first_of("/~") == 0, is_read_only};
+  }
+  if (!entry.contains("source")) return std::nullopt;
+  return ServiceMount{scalar_text(entry["source"]), field(entry, "type") == "bind", field(entry, "read_only") == true};
+}
+
 std::vector<ServiceMount> mounts_of(const Json& service) {
   std::vector<ServiceMount> mounts;
   for (const Json& entry : field(service, "volumes")) {
-    const auto parts = split(scalar_text(entry), ':');
-    if (parts.size() > 1) {
-      mounts.push_back({parts[0], parts[0].find_first_of("/~") == 0,
-                        parts.size() > 2 && std::ranges::count(split(parts[2], ','), "ro") > 0});
-    } else if (entry.contains("source")) {
-      mounts.push_back(
-          {scalar_text(entry["source"]), field(entry, "type") == "bind", field(entry, "read_only") == true});
-    }
+    if (const auto mount = mount_of(entry)) mounts.push_back(*mount);
   }
   return mounts;
+}
+
+Error shared_storage(const std::string& what, const std::string& why) {
+  return Error::environment(
+      fmt::format("a copy of the project would write to {}, which it cannot replace: {}", what, why),
+      "use a plain volume, mount it with `:ro`, or bring the project up to test it as it is");
 }
 
 // The services that mount the volume, by themselves or by `volumes_from`.
@@ -68,15 +77,15 @@ void name_built_images(Json& services, const std::string& project) {
 
 }  // namespace
 
-ComposeCopy::ComposeCopy(Json config, std::string project, bool for_podman_compose)
-    : config_(std::move(config)), project_(std::move(project)) {
+ComposeCopy::ComposeCopy(Json config, const std::string& project, bool for_podman_compose)
+    : config_(std::move(config)) {
   config_.erase("name");
   for (const auto& entry : config_["services"].items()) {
     entry.value().erase("ports");
     entry.value().erase("profiles");
     drop_container_name(entry.key(), entry.value(), for_podman_compose);
   }
-  name_built_images(config_["services"], project_);
+  name_built_images(config_["services"], project);
   if (!config_.contains("networks")) return;
   for (Json& network : config_["networks"]) {
     if (network.is_object() && !is_external(network)) network.erase("name");
@@ -106,22 +115,42 @@ std::string ComposeCopy::foreign_storage(const std::string& volume) const {
   return entry.contains("driver") && entry["driver"] != "local" ? "its driver is not `local`" : "";
 }
 
-bool ComposeCopy::is_shared_with_user(const std::string& volume) const {
+// Compose creates a volume that is not external if it is missing, so the project can start with an empty one.
+Result<void> ComposeCopy::separate_volume(const std::string& volume) {
   const Json& entry = field(field(config_, "volumes"), volume);
-  return is_external(entry) || (entry.contains("name") && !scalar_text(entry["name"]).starts_with(project_ + "_"));
+  const bool is_in_memory = field(field(entry, "driver_opts"), "type") == "tmpfs";
+  if (is_external(entry)) return shared_storage("the volume " + volume, "it is external");
+  if (const std::string why = foreign_storage(volume); !why.empty() && !is_in_memory)
+    return shared_storage("the volume " + volume, why);
+  if (entry.contains("name")) config_["volumes"][volume].erase("name");
+  return {};
 }
 
-bool ComposeCopy::keeps_data() const {
-  const auto outlives = [&](const ServiceMount& mount) {
-    if (mount.is_read_only) return false;
-    if (!mount.is_bind) return is_shared_with_user(mount.source) || !foreign_storage(mount.source).empty();
-    // A single file is configuration, and the runtime creates a source that is missing as a directory.
-    std::error_code unseen;
-    return !std::filesystem::exists(mount.source, unseen) || std::filesystem::is_directory(mount.source, unseen);
-  };
-  const Json& services = config_["services"];
-  return std::any_of(services.begin(), services.end(),
-                     [&](const Json& service) { return std::ranges::any_of(mounts_of(service), outlives); });
+Result<bool> ComposeCopy::separate_storage(const std::filesystem::path& scratch) {
+  MountCopies copies(scratch);
+  for (const Json& service : config_["services"]) {
+    for (const Json& entry : field(service, "volumes_from")) {
+      const std::string lender = scalar_text(entry);
+      if (lender.starts_with("container:") && !lender.ends_with(":ro"))
+        return shared_storage("the volumes of " + lender, "that is outside the project");
+    }
+    for (const ServiceMount& mount : mounts_of(service)) {
+      if (mount.is_bind) copies.add(mount.source, mount.is_read_only);
+      if (mount.is_bind || mount.is_read_only) continue;
+      if (auto own = separate_volume(mount.source); !own) return own.error();
+    }
+  }
+  for (Json& service : config_["services"]) {
+    if (!service.contains("volumes")) continue;
+    for (Json& entry : service["volumes"]) {
+      const auto mount = mount_of(entry);
+      if (!mount || !mount->is_bind) continue;
+      Json& text = entry.is_object() ? entry["source"] : entry;
+      text = copies.place_of(mount->source) + scalar_text(text).substr(mount->source.size());
+    }
+  }
+  if (auto made = copies.make(); !made) return made.error();
+  return copies.has_files();
 }
 
 // A volume that several nodes share, such as one with certificates, is no node's disk and keeps its power.
@@ -131,7 +160,7 @@ Result<void> ComposeCopy::check_power_can_be_cut(const std::vector<ContainerNode
   };
   for (const ContainerNode& node : nodes) {
     for (const ServiceMount& mount : mounts_of(field(config_["services"], node.source))) {
-      if (mount.is_bind || mount.is_read_only || is_shared_with_user(mount.source)) continue;
+      if (mount.is_bind || mount.is_read_only) continue;
       const auto users = users_of(mount.source, config_["services"]);
       if (std::ranges::count_if(users, is_node) > 1) continue;
       if (const std::string why = foreign_storage(mount.source); !why.empty())

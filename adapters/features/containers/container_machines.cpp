@@ -9,6 +9,7 @@
 #include "adapters/live/local/spawn.hpp"
 #include "adapters/live/local/this_machine.hpp"
 #include "adapters/live/local/volume.hpp"
+#include "adapters/live/secrets/secret_search.hpp"
 #include "compose_copy.hpp"
 #include "container.hpp"
 #include "container_network.hpp"
@@ -68,7 +69,7 @@ class ContainerMachines final : public Machines {
   Result<std::string> run(const DaemonSpec& command) override { return host_->run(command); }
   std::optional<Error> lost() const override { return std::nullopt; }
   void stop_waiting() override { is_stopping_ = true; }
-  bool keeps_data() const override { return !containers_.empty() && (project_.empty() || shares_data_); }
+  bool keeps_data() const override { return !containers_.empty() && (project_.empty() || has_earlier_data_); }
   bool keeps_daemons() const override { return true; }
   Result<void> empty_data(const NodePlace&) override { return can(Ability::joining, "wipe"); }
 
@@ -120,9 +121,8 @@ class ContainerMachines final : public Machines {
     std::vector<Result<void>> steps;
     for (const auto& [node, container] : std::exchange(containers_, {})) {
       const bool goes_on = project_.empty() && container.pid != 0;
-      const auto left =
-          goes_on ? runtime_->call({"start", container.id})
-                  : runtime_->call({"stop", "-t", project_.empty() || shares_data_ ? "10" : "0", container.id});
+      const auto left = goes_on ? runtime_->call({"start", container.id})
+                                : runtime_->call({"stop", "-t", project_.empty() ? "10" : "0", container.id});
       if (!left) steps.emplace_back(left.error());
       std::error_code ignored;
       fs::create_directories(logs / node, ignored);
@@ -220,13 +220,19 @@ class ContainerMachines final : public Machines {
     const bool is_podman_compose = runtime_->uses_podman_compose();
     auto config = compose_config(options_.compose, project, /*ask_docker=*/!is_podman_compose);
     if (!config) return config.error();
-    const ComposeCopy copy(std::move(config).value(), project, is_podman_compose);
+    ComposeCopy copy(std::move(config).value(), project, is_podman_compose);
+    declare_secrets_in(copy.text(), TextKind::configuration);
     if (auto own = options_.images ? copy.check_power_can_be_cut(options_.nodes) : Result<void>(); !own) return own;
-    const auto file = write_copy(copy);
+    NodePlace place{.name = options_.nodes.front().name};
+    if (auto prepared = host_->prepare(place); !prepared) return prepared;
+    const fs::path scratch = place.data_directory.parent_path();
+    const auto has_files = copy.separate_storage(scratch / ".mounts");
+    if (!has_files) return has_files.error();
+    const auto file = write_copy(copy, scratch);
     if (!file) return file.error();
     if (auto noted = intend("removed Compose project " + project, runtime_->removal(project)); !noted) return noted;
     project_ = project;
-    shares_data_ = copy.keeps_data();
+    has_earlier_data_ = has_files.value();
     const bool adds_aliases = is_podman_compose && !copy.aliases().empty();
     if (auto made = options_.images || adds_aliases ? up(file.value(), "--no-start") : Result<void>(); !made)
       return made;
@@ -238,10 +244,8 @@ class ContainerMachines final : public Machines {
   }
 
   // Into the run's scratch directory, and for root alone: variables may have put secrets into it.
-  Result<fs::path> write_copy(const ComposeCopy& copy) {
-    NodePlace place{.name = options_.nodes.front().name};
-    if (auto prepared = host_->prepare(place); !prepared) return prepared.error();
-    const fs::path file = place.data_directory.parent_path() / ".compose.json";
+  Result<fs::path> write_copy(const ComposeCopy& copy, const fs::path& scratch) const {
+    const fs::path file = scratch / ".compose.json";
     std::ofstream out(file);
     std::error_code error;
     fs::permissions(file, fs::perms::owner_read | fs::perms::owner_write, error);
@@ -306,9 +310,9 @@ class ContainerMachines final : public Machines {
   std::atomic<bool> is_stopping_{false};
   Leftovers* journal_ = nullptr;
   std::vector<Leftovers::Id> intents_;
-  std::string project_;       // that is ours; empty: the containers are borrowed
-  bool shares_data_ = false;  // the copy writes to storage that outlives it
-  ByNode containers_;         // as they were found
+  std::string project_;            // that is ours; empty: the containers are borrowed
+  bool has_earlier_data_ = false;  // The copy begins with the user's files, which may hold keys.
+  ByNode containers_;              // as they were found
   std::multimap<NodeName, std::unique_ptr<Volume>> volumes_;
 };
 

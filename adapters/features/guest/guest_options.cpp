@@ -70,7 +70,7 @@ deterministic::GuestRun guest_run_of(Settings settings, const runner::RunConfig&
   settings.set("memory-limit", "256MiB");
   settings.set("check-time-limit", "1ms");
   if (!config.proposed) settings.unset("model-program");
-  guest.toml = settings.to_toml();
+  guest.toml = settings.to_toml(/*with_defaults=*/true, /*with_secrets=*/true);
   return guest;
 }
 

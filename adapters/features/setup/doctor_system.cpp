@@ -11,7 +11,6 @@
 #include "adapters/cli/run/configure.hpp"
 #include "adapters/cli/run/features.hpp"
 #include "adapters/cli/targets/described.hpp"
-#include "adapters/live/secrets/secret_search.hpp"
 #include "adapters/options/choices.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/spelling.hpp"
@@ -225,8 +224,7 @@ std::string next_step(const Settings& doctor, const runner::SystemConfig& system
   if (!exam.has_broken_nodes || is_wrong(exam.findings) || !system.placement.is_default()) return {};
   const char* const option = doctor.given("system") ? "system" : "target";
   std::string options = fmt::format("--{} {}", option, shell_word(doctor.text(option)));
-  for (const auto& [name, value] : doctor.parameters())
-    options += " --set " + shell_word(name + "=" + live::mask_logged_secrets(value, *live::declared_secrets()));
+  for (const auto& [name, value] : doctor.parameters()) options += " --set " + shell_word(name + "=" + value);
   const std::string hint = suite_hint(*system.description, options, exam.reads_messages);
   if (hint.empty()) return {};
   const bool has_bad_status = std::ranges::any_of(exam.findings, [](const Finding& finding) {

@@ -22,6 +22,7 @@
 #include <faultline/live/programs.hpp>
 #include <faultline/text.hpp>
 
+#include "adapters/live/secrets/secret_variables.hpp"
 #include "history/base/phrases.hpp"
 #include "leftovers/end_processes.hpp"
 #include "secrets/secrets.hpp"
@@ -111,7 +112,9 @@ void mark_close_on_exec() {
 }
 
 // The credentials that GitLab, GitHub, Azure, Buildkite, CircleCI, Bitbucket and SLURM give to a job.
+// The secrets of a run's options are not for every daemon either.
 bool is_ci_credential(std::string_view name) {
+  if (name.starts_with(secret_variable_prefix)) return true;
   constexpr std::array systems{"CI_",           "GITLAB_",    "GITHUB_", "GH_",        "ACTIONS_",
                                "SYSTEM_ACCESS", "BUILDKITE_", "CIRCLE_", "BITBUCKET_", "SLURM_"};
   constexpr std::array kinds{"TOKEN", "PASSWORD", "JWT", "REPOSITORY_URL"};

@@ -12,6 +12,27 @@
 
 namespace faultline::live {
 
+namespace {
+
+// Declares the secrets that the log itself names, and masks them there, however many they are.
+void mask_named_secrets(const std::filesystem::path& file) {
+  const Descriptor log(::open(file.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW));
+  std::string chunk(1 << 20, '\0');
+  for (off_t at = 0; log;) {
+    const ssize_t size = ::pread(log.get(), chunk.data(), chunk.size(), at);
+    if (size <= 0) return;
+    std::string_view lines(chunk.data(), static_cast<std::size_t>(size));
+    if (size == std::ssize(chunk) && lines.contains('\n')) lines = lines.substr(0, lines.rfind('\n') + 1);
+    for (const std::string_view secret : declare_logged_secrets(lines)) {
+      const std::string stars(secret.size(), '*');
+      if (::pwrite(log.get(), stars.data(), stars.size(), at + (secret.data() - lines.data())) < 0) return;
+    }
+    at += std::ssize(lines);
+  }
+}
+
+}  // namespace
+
 std::uint64_t mask_log(const std::filesystem::path& file, std::uint64_t begin, std::uint64_t end) {
   constexpr std::uint64_t chunk_bytes = 1 << 20;
   const auto secrets = declared_secrets();
@@ -35,6 +56,7 @@ std::uint64_t mask_log(const std::filesystem::path& file, std::uint64_t begin, s
 
 void mask_logs(const std::filesystem::path& run_directory) {
   namespace fs = std::filesystem;
+  std::vector<fs::path> logs;
   for (const char* directory : {"nodes", "clients"}) {
     std::error_code error;
     for (fs::recursive_directory_iterator at(run_directory / directory, error), end; !error && at != end;
@@ -42,9 +64,13 @@ void mask_logs(const std::filesystem::path& run_directory) {
       const fs::path& file = at->path();
       if (file == run_directory / "clients/build") at.disable_recursion_pending();
       const bool is_own = file.extension() == ".arrivals" || file.filename() == "clock.json";
-      if (std::error_code ignored; !is_own && at->is_regular_file(ignored)) mask_log(file);
+      if (std::error_code ignored; !is_own && at->is_regular_file(ignored)) logs.push_back(file);
     }
   }
+  for (const fs::path& log : logs) {
+    if (log.extension() == ".log") mask_named_secrets(log);
+  }
+  for (const fs::path& log : logs) mask_log(log);
 }
 
 std::string mask_error(std::string error) {

@@ -15,7 +15,7 @@ namespace faultline::live {
 // Overwrites the secrets that end between these offsets of a file, to which its writer may still append. Returns the
 // offset at which the next call should begin.
 std::uint64_t mask_log(const std::filesystem::path& file, std::uint64_t begin = 0, std::uint64_t end = UINT64_MAX);
-// The same for all logs of a run's nodes and clients.
+// The same for all logs of a run's nodes and clients. It also masks the secrets that only those logs name.
 void mask_logs(const std::filesystem::path& run_directory);
 
 // An operation's error, unless it is a code such as `precondition-failed`.

@@ -4,7 +4,14 @@
 
 #include <algorithm>
 #include <cctype>
+#include <fstream>
 #include <initializer_list>
+#include <mutex>
+#include <optional>
+#include <unordered_set>
+#include <utility>
+
+#include "secret_variables.hpp"
 
 namespace faultline::live {
 namespace {
@@ -37,15 +44,22 @@ bool names_a_secret(const std::string& name) {
   const auto has_any = [&name](Spellings parts) {
     return std::ranges::any_of(parts, [&name](std::string_view part) { return name.find(part) != not_found; });
   };
-  const bool is_a_setting = is_among(last, {"file", "path", "dir", "ttl", "timeout", "length", "type", "tokens"});
-  if (is_a_setting || has_any({"--no-", "--skip-"})) return false;
-  if (is_among(last, {"pass", "pwd", "pw", "encrypt"}) ||
-      (last == "auth" && name.find_first_not_of('-') + 4 < name.size()))
-    return true;
-  return has_any({"password",    "passwd",         "passphrase", "secret",      "token",
-                  "credential",  "authorization",  "cookie",     "requirepass", "masterauth",
-                  "apikey",      "api-key",        "access-key", "private-key", "master-key",
-                  "signing-key", "encryption-key", "auth-key",   "license-key", "key-data"});
+  const bool is_a_setting = is_among(last, {"file", "path", "dir", "directory", "name", "url", "ttl", "timeout",
+                                            "length", "size", "count", "type", "mode", "tokens"});
+  if (is_a_setting || has_any({"--no-", "--skip-", "cluster-token"})) return false;
+  if (is_among(last, {"pass", "pwd", "pw", "encrypt", "auth"})) return true;
+  // Most keys are those of a store.
+  if (last == "key")
+    return has_any({"api-",   "access-",  "account-", "admin-",  "app-",     "auth-",   "cluster-",
+                    "crypt",  "gossip-",  "hmac-",    "jwt-",    "license-", "master-", "private-",
+                    "secret", "service-", "session-", "shared-", "signing-", "token",   "unseal-"});
+  return has_any({"password", "passwd", "passphrase", "secret", "token", "credential", "authorization", "cookie",
+                  "requirepass", "masterauth", "apikey", "api-key", "access-key", "private-key", "key-data"});
+}
+
+// These names also take a word or a number that says how to log in, as in --auth=basic.
+bool may_name_a_method(const std::string& name) {
+  return name.ends_with("auth") || name.ends_with("auth-token") || name.contains("token-") || name.ends_with("encrypt");
 }
 
 // Placeholders, variables, switches and the names of files stand where a secret could.
@@ -53,8 +67,11 @@ bool may_be_secret(std::string_view value, const std::filesystem::path& director
   constexpr std::size_t longest_path = 255;
   if (value.empty() || std::string_view("{<[(").find(value.front()) != not_found) return false;
   const bool is_variable = value.front() == '$' && std::ranges::count(value, '$') == 1;
-  if (is_variable || is_among(normal_name(value), {"true", "false", "null", "none", "required", "optional"}))
+  if (is_variable ||
+      is_among(normal_name(value), {"true", "false", "on", "off", "yes", "no", "null", "none", "required", "optional"}))
     return false;
+  const auto is_extension = [value](const char* extension) { return value.ends_with(extension); };
+  if (std::ranges::any_of(std::array{".pem", ".key", ".crt"}, is_extension)) return false;
   const bool may_be_path = value.size() <= longest_path && value.find_first_of("./") != not_found;
   std::error_code ignored;
   return !may_be_path || !std::filesystem::exists(directory / value, ignored);
@@ -120,6 +137,7 @@ class SecretSearch {
       begin = end;
     }
     find_in_urls();
+    if (kind_ == TextKind::configuration) find_in_queries();
     find_in_data_source_names();
     find_private_keys();
     return std::move(found_);
@@ -143,15 +161,42 @@ class SecretSearch {
   }
 
   void read_behind(std::string_view word) {
-    const std::string name = normal_name(word);
+    if (kind_ == TextKind::configuration) read_short_option(word);
+    // Most words of a log are numbers, or have occurred before.
+    if (std::isdigit(static_cast<unsigned char>(word.front())) != 0 || plain_words_.contains(word)) return;
     if (is_among(word, {"Bearer", "BY"}) || is_among(word, {"-u", "--user", "ETCDCTL_USER"}))
       return read_credentials(word);
-    if (!names_a_secret(name)) return;
+    const std::string name = normal_name(word);
+    if (!names_a_secret(name)) return void(plain_words_.insert(word));
+    const bool is_placeholder =
+        text_.substr(0, offset_of(word)).ends_with('<') && word.starts_with(secret_variable_prefix);
     const Assignment next = assignment_in(behind(word));
-    if (!is_assigned(word, name, next)) return;
+    if (is_placeholder || !is_assigned(word, name, next)) return;
+    if (may_name_a_method(name) && !is_distinctive(next.value)) return;
     const std::string_view scheme = up_to(next.value, " ");
     if (!is_among(normal_name(scheme), {"bearer", "basic", "token", "api-key"})) return add(next.value);
     add(bare_word(without_leading(behind(scheme), " ")));
+  }
+
+  // Some clients take the password in an option of one letter, which means something else to other programs.
+  void read_short_option(std::string_view word) {
+    if (is_among(word, {"mysql", "mysqladmin", "mysqldump", "mariadb", "mariadb-admin", "mariadb-dump"})) {
+      short_option_ = {"-p", /*takes_next_word=*/false, offset_of(word)};
+    } else if (is_among(word, {"mongo", "mongosh", "mongodump", "mongorestore", "cqlsh", "sshpass"})) {
+      short_option_ = {"-p", /*takes_next_word=*/true, offset_of(word)};
+    } else if (is_among(word, {"redis-cli", "valkey-cli", "redis-benchmark"})) {
+      short_option_ = {"-a", /*takes_next_word=*/true, offset_of(word)};
+    }
+    if (!short_option_ || !word.starts_with(short_option_->name)) return;
+    const ShortOption option = *std::exchange(short_option_, std::nullopt);
+    const std::string_view between = text_.substr(option.program_at, offset_of(word) - option.program_at);
+    if (between.find_first_of(";|&]") != not_found) return;
+    const std::string_view rest = text_.substr(offset_of(word) + option.name.size());
+    const bool is_quoted_alone = text_[offset_of(word) - 1] == '"' || text_[offset_of(word) - 1] == '\'';
+    if (!is_quoted_alone && (rest.starts_with('"') || rest.starts_with('\'')))
+      return add(up_to_quote(rest.substr(1), rest.front()));
+    if (!bare_word(rest).empty()) return add(bare_word(rest));
+    if (option.takes_next_word) add(assignment_in(rest).value);
   }
 
   [[nodiscard]] bool is_assigned(std::string_view word, const std::string& name, const Assignment& next) const {
@@ -197,6 +242,17 @@ class SecretSearch {
     }
   }
 
+  // The key of a store is short, or a placeholder.
+  void find_in_queries() {
+    constexpr std::size_t shortest_key = 12;
+    for (const std::string_view name : {"?key=", "&key=", "?sig=", "&sig=", "?signature=", "&signature="}) {
+      for (std::size_t at = text_.find(name); at != not_found; at = text_.find(name, at + 1)) {
+        const std::string_view value = bare_word(text_.substr(at + name.size()));
+        if (value.size() >= shortest_key && is_distinctive(value) && !value.contains('{')) add(value);
+      }
+    }
+  }
+
   // Go's MySQL driver takes `user:password@tcp(host)/database`.
   void find_in_data_source_names() {
     for (std::size_t at = text_.find("@tcp("); at != not_found; at = text_.find("@tcp(", at + 1)) {
@@ -221,10 +277,18 @@ class SecretSearch {
     }
   }
 
+  struct ShortOption {
+    std::string_view name;
+    bool takes_next_word = false;
+    std::size_t program_at = 0;
+  };
+
   const std::string_view text_;
   const TextKind kind_;
   const std::filesystem::path& directory_;
   std::vector<std::string_view> found_;
+  std::unordered_set<std::string_view> plain_words_;
+  std::optional<ShortOption> short_option_;  // that the last program takes
 };
 
 std::string without_backslashes(std::string_view text) {
@@ -269,16 +333,65 @@ std::string mask_logged_secrets(const std::string& text, const Secrets& known) {
   return shown;
 }
 
+bool is_secret(std::string_view name, std::string_view value) {
+  const std::string normal = normal_name(name);
+  return names_a_secret(normal) && may_be_secret(value, {}) && (!may_name_a_method(normal) || is_distinctive(value));
+}
+
 std::vector<std::string> secrets_of_environment() {
   std::vector<std::string> secrets;
   for (char** variable = environ; *variable != nullptr; ++variable) {
     const std::string_view text(*variable), value = text.substr(text.find('=') + 1);
     const std::string name = normal_name(up_to(text, "="));
     if (name == "etcdctl-user" && value.find(':') != not_found) secrets.emplace_back(value.substr(value.find(':') + 1));
-    if (name != "pwd" && names_a_secret(name) && may_be_secret(value, {})) secrets.emplace_back(value);
+    // Only in the environment is every long key a secret.
+    const bool is_key = name.ends_with("-key") && value.size() >= 12 && may_be_secret(value, {});
+    if (text.starts_with(secret_variable_prefix) || is_key || (name != "pwd" && is_secret(name, value)))
+      secrets.emplace_back(value);
     for (const std::string_view secret : find_secrets_in(value, TextKind::log)) secrets.emplace_back(secret);
   }
   return secrets;
+}
+
+void declare_secrets_of_environment() { std::ranges::for_each(secrets_of_environment(), declare_secret); }
+
+void declare_secrets_in(std::string_view text, TextKind kind, const std::filesystem::path& directory) {
+  for (const std::string& secret : secrets_of_file(text, kind, directory)) {
+    if (kind != TextKind::source_code || is_distinctive(secret)) declare_secret(secret);
+  }
+}
+
+void declare_secrets_of_file(const std::filesystem::path& file) {
+  constexpr std::uintmax_t most_bytes = 1 << 20;
+  std::error_code error;
+  const std::uintmax_t bytes = std::filesystem::file_size(file, error);
+  if (error || bytes > most_bytes) return;
+  std::string text(bytes, '\0');
+  std::ifstream(file, std::ios::binary).read(text.data(), std::ssize(text));
+  if (!text.contains('\0')) declare_secrets_in(text, kind_of_file(file), file.parent_path());
+}
+
+std::vector<std::string_view> declare_logged_secrets(std::string_view text) {
+  constexpr std::size_t most_secrets = 50;
+  static std::mutex mutex;
+  static std::set<std::string> logged;
+  std::vector<std::string_view> found = find_secrets_in(text, TextKind::log);
+  const std::lock_guard lock(mutex);
+  for (const std::string_view secret : found) {
+    if (logged.size() < most_secrets && logged.emplace(secret).second) declare_secret(secret);
+  }
+  return found;
+}
+
+std::string mask_in_own_text(const std::string& text) {
+  const auto secrets = declared_secrets();
+  if (secrets->places_in(text).empty()) return text;
+  std::string shown = secrets->distinctive().masked(text);
+  for (const std::string_view named : find_secrets_in(text, TextKind::configuration)) {
+    const std::string masked = secrets->masked(std::string(named));
+    if (masked != named) shown.replace(static_cast<std::size_t>(named.data() - text.data()), named.size(), masked);
+  }
+  return shown;
 }
 
 }  // namespace faultline::live

@@ -20,6 +20,7 @@ namespace {
 
 constexpr std::size_t shortest_secret = 4;
 constexpr std::size_t longest_escape = 8;  // of one byte
+constexpr std::string_view lower_case_letters = "abcdefghijklmnopqrstuvwxyz", decimal_digits = "0123456789";
 
 bool is_alphanumeric(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0; }
 
@@ -84,12 +85,14 @@ struct ChangingSecret {
 
 struct DeclaredSecrets {
   void add(std::string_view secret) {
+    if (!values.emplace(secret).second) return;
     auto more = std::make_shared<Secrets>(*secrets);
     more->add(secret);
     secrets = std::move(more);
   }
 
   std::mutex mutex;
+  std::set<std::string> values;
   std::map<std::string, ChangingSecret> changing;  // by source
   std::shared_ptr<const Secrets> secrets = std::make_shared<Secrets>();
 };
@@ -100,6 +103,11 @@ DeclaredSecrets& secrets_of_this_process() {
 }
 
 }  // namespace
+
+bool is_distinctive(std::string_view secret) {
+  return secret.size() >= shortest_secret && secret.find_first_not_of(lower_case_letters) != secret.npos &&
+         secret.find_first_not_of(decimal_digits) != secret.npos;
+}
 
 void Secrets::add_form(std::string form, std::size_t least_bytes) {
   // Masking a line break would join two lines of a log.
@@ -136,6 +144,13 @@ void Secrets::allow_those_made_of(std::string_view characters) {
   std::erase_if(forms_, [&](const std::string& form) { return form.find_first_not_of(characters) == form.npos; });
   const auto can_match = [&](char c) { return !is_alphanumeric(c) || characters.find(c) != characters.npos; };
   std::erase_if(escapable_, [&](const std::string& secret) { return std::ranges::all_of(secret, can_match); });
+}
+
+Secrets Secrets::distinctive() const {
+  Secrets fewer = *this;
+  for (std::set<std::string>* texts : {&fewer.forms_, &fewer.escapable_})
+    std::erase_if(*texts, [](const std::string& text) { return !is_distinctive(text); });
+  return fewer;
 }
 
 std::size_t Secrets::longest() const {

@@ -1,7 +1,8 @@
 // Secrets: passwords and tokens, and their removal from text that a system under test has written.
 //
-// The secrets that the user has declared belong to the process, like the environment that they come from. They are
-// masked where foreign text enters a run's record, so that nothing derived from the record can hold them.
+// The declared secrets, which include those that secret_search.hpp finds, belong to the process, like the environment
+// that they come from. They are masked where foreign text enters a run's record, so that nothing derived from the record
+// can hold them.
 // Thread rules: the functions may be called from any thread.
 #pragma once
 
@@ -12,6 +13,10 @@
 #include <string_view>
 
 namespace faultline::live {
+
+// Whether it has more than lower-case letters, and more than digits. Any other secret may well mean something else in a
+// path or a configuration, as the password `postgres` does.
+bool is_distinctive(std::string_view secret);
 
 class Secrets {
  public:
@@ -25,6 +30,7 @@ class Secrets {
   // Stops masking the forms that consist of these characters alone.
   void allow_those_made_of(std::string_view characters);
 
+  [[nodiscard]] Secrets distinctive() const;
   [[nodiscard]] bool empty() const { return forms_.empty(); }
   [[nodiscard]] std::size_t longest() const;
   // Each secret becomes as many asterisks, so that offsets into the text stay true. So does the beginning of one that

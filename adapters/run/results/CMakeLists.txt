@@ -1,2 +1,2 @@
 # The part of the runner that `check` and `sim` share; it needs nothing of Linux.
-faultline_room(runner_results EXPORTED LIGHT DEPENDS platform checker reports model_process PRIVATE fmt::fmt)
+faultline_room(runner_results EXPORTED LIGHT DEPENDS secrets platform checker reports model_process PRIVATE fmt::fmt)

@@ -2,9 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <unistd.h>
-
 #include <system_error>
+
+#include "adapters/platform/outputs.hpp"
+#include "adapters/platform/system.hpp"
 
 namespace faultline::runner {
 
@@ -17,10 +18,11 @@ Error cannot(const std::filesystem::path& path, const std::string& why) {
 
 // Best effort: a filesystem without symbolic links only loses the shortcut.
 void link_latest(const std::filesystem::path& out, const std::filesystem::path& target) {
+  if (!may_replace_latest(out)) return;
   std::error_code ignored;
-  const std::filesystem::path temporary = out / fmt::format(".latest.{}", ::getpid());
-  std::filesystem::remove(temporary, ignored);
+  const std::filesystem::path temporary = out / fmt::format(".latest.{:x}", random_seed());
   std::filesystem::create_directory_symlink(target, temporary, ignored);
+  if (ignored) return;
   std::filesystem::rename(temporary, out / "latest", ignored);
   if (ignored) std::filesystem::remove(temporary, ignored);
 }

@@ -4,6 +4,7 @@
 
 #include <faultline/causes.hpp>
 
+#include "adapters/live/secrets/secret_search.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/system.hpp"
 #include "history/base/sha256.hpp"
@@ -11,13 +12,6 @@
 
 namespace faultline::runner {
 namespace {
-
-Result<void> write_or_remove(const std::filesystem::path& path, const std::optional<std::string>& bytes) {
-  if (bytes) return write_file(path, *bytes);
-  std::error_code ignored;
-  std::filesystem::remove(path, ignored);
-  return {};
-}
 
 // What a verdict rests on, by its hash; files that are not there have none.
 std::vector<std::pair<std::string, std::string>> hashes_of(const std::filesystem::path& directory) {
@@ -35,6 +29,19 @@ std::vector<std::pair<std::string, std::string>> hashes_of(const std::filesystem
   return hashes;
 }
 
+// These fields quote the run's options and commands. All others come from its record, which is masked as it is written.
+void mask_quoted_options(ReportInput& input) {
+  const auto mask = [](std::string& text) { text = live::mask_in_own_text(text); };
+  mask(input.failure);
+  mask(input.model_options);
+  if (!input.run) return;
+  mask(input.run->target);
+  for (auto& [name, fact] : input.run->versions) {
+    // A bundle finds the original description by this path.
+    if (name != "system") mask(fact);
+  }
+}
+
 }  // namespace
 
 void describe_tool(ReportInput& input) {
@@ -44,6 +51,7 @@ void describe_tool(ReportInput& input) {
   input.folder = std::filesystem::current_path(ignored).string();
   if (input.utc.empty()) input.utc = utc_text();
   input.peak_rss_bytes = peak_rss_bytes();
+  mask_quoted_options(input);
 }
 
 Result<void> write_page(const std::filesystem::path& file, const ReportInput& input) {
@@ -60,22 +68,32 @@ bool keep_or_tell(const Result<void>& written, ReportInput& input, Progress& con
 Result<void> write_run_files(const std::filesystem::path& directory, ReportInput& input,
                              const std::optional<Certificate>& certificate) {
   Result<void> first_problem;
-  const auto keep = [&first_problem](Result<void> written) {
-    if (!written && first_problem.ok()) first_problem = std::move(written);
+  input.missing_files.clear();
+  const auto write = [&](const char* name, const auto& content) {
+    auto written = write_file(directory / name, content);
+    if (written) return;
+    input.missing_files.emplace_back(name);
+    if (first_problem) first_problem = std::move(written);
   };
-  std::optional<std::string> minimal;
-  if (const Anomaly* anomaly = leading_anomaly(input)) minimal = render_minimal_jsonl(*input.history, *anomaly);
-  keep(write_or_remove(directory / "minimal.jsonl", minimal));
-  keep(write_or_remove(directory / "certificate.json",
-                       certificate ? std::optional(to_json(*certificate)) : std::nullopt));
+  std::error_code ignored;
+  if (const Anomaly* anomaly = leading_anomaly(input)) {
+    write("minimal.jsonl", render_minimal_jsonl(*input.history, *anomaly));
+  } else {
+    std::filesystem::remove(directory / "minimal.jsonl", ignored);
+  }
+  if (certificate) {
+    write("certificate.json", to_json(*certificate));
+  } else {
+    std::filesystem::remove(directory / "certificate.json", ignored);
+  }
   if (input.run && input.ending != Ending::not_checked_yet) input.run->artefacts = hashes_of(directory);
   const Conclusion conclusion(input);
-  keep(write_file(directory / "verdict.json", render_verdict_json(conclusion)));
-  keep(write_file(directory / "report.json", render_report_json(conclusion)));
-  keep(write_file(directory / "summary.md", render_markdown(conclusion)));
-  keep(write_file(directory / "junit.xml", render_junit(conclusion)));
-  keep(write_file(directory / "badge.svg", render_badge(conclusion)));
-  keep(write_file(directory / "report.html", [&conclusion](const Sink& sink) { write_html(conclusion, sink); }));
+  write("verdict.json", render_verdict_json(conclusion));
+  write("report.json", render_report_json(conclusion));
+  write("summary.md", render_markdown(conclusion));
+  write("junit.xml", render_junit(conclusion));
+  write("badge.svg", render_badge(conclusion));
+  write("report.html", [&conclusion](const Sink& sink) { write_html(conclusion, sink); });
   return first_problem;
 }
 

@@ -11,7 +11,7 @@
 
 namespace faultline::runner {
 
-// Fills in what every report says of the tool and the machine.
+// Fills in what every report says of the tool and the machine, and masks the secrets in the options that it quotes.
 void describe_tool(ReportInput& input);
 
 // minimal.jsonl, certificate.json, verdict.json, report.json, summary.md, junit.xml and report.html in a run directory, whatever the

@@ -53,6 +53,7 @@ def check(binary, folder, port):
     code, said = faultline(binary, folder, ['--endpoints', f'redis://{address}'], {'REDISCLI_AUTH': PASSWORD}, verb='doctor')
     require(code == 0 and address in said, f'doctor: exit code {code}', said)
     check_healing(binary, folder, port)
+    check_deletion(binary, folder, port)
     check_changed_password(binary, folder, port)
 
 
@@ -74,7 +75,9 @@ def check_changed_password(binary, folder, port):
 
 def check_healing(binary, folder, port):
     """What a killed run left goes; keys of others stay, and so do those of a run that still writes."""
-    ask(port, 'MSET', 'faultline/abcdefgh/r0', '1', 'faultline/abcdefgh/r1', '2', 'faultline/my-config/x', '3', 'faultline/stillrun/r0', '0')
+    ask(port, 'MSET', 'faultline/abcdefgh/r0', '1', 'faultline/settings/x', '3', 'faultline/stillrun/r0', '0')
+    for folder in ('faultline/abcdefgh/', 'faultline/stillrun/'):
+        ask(port, 'SET', f'{folder}.mark', f'a run of faultline owns {folder}')
     with subprocess.Popen(['redis-cli', '-p', str(port), '-r', '-1', '-i', '0.1', 'INCR', 'faultline/stillrun/r0'],
                           env={'REDISCLI_AUTH': PASSWORD}, stdout=subprocess.DEVNULL) as writer:
         try:
@@ -83,7 +86,23 @@ def check_healing(binary, folder, port):
         finally:
             writer.kill()
     require(code == 0 and 'removed faultline/abcdefgh/: 2 keys' in said and 'faultline/stillrun/ is in use' in said, 'doctor --heal', said)
-    require(sorted(ask(port, 'KEYS', '*').split()) == ['faultline/my-config/x', 'faultline/stillrun/r0', 'theirs'], 'the wrong keys went', said)
+    require(sorted(ask(port, 'KEYS', '*').split()) == ['faultline/settings/x', 'faultline/stillrun/.mark', 'faultline/stillrun/r0', 'theirs'],
+            'the wrong keys went', said)
+    require('no run has marked faultline/settings/' in said, 'what was left is not listed', said)
+
+
+def check_deletion(binary, folder, port):
+    """A run whose keys another client deletes blames nobody."""
+    ask(port, 'FLUSHALL')
+    words = ['--target', 'redis', '--endpoints', f'127.0.0.1:{port}', '--user', f'{USER}:{PASSWORD}', '--time-limit', '2m', '--online']
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        run = pool.submit(faultline, binary, folder, words)
+        while not run.done():
+            if ask(port, 'KEYS', '*/keys/*'):
+                ask(port, 'FLUSHALL')
+            time.sleep(0.2)
+        code, said = run.result()
+    require(code == 3 and 'another client deleted the keys of this run' in said, f'deleted keys: exit code {code}', said)
 
 
 def main():

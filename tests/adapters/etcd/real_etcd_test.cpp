@@ -387,16 +387,18 @@ TEST(EndpointsTarget, TestsARunningClusterWithoutFaultsAndRemovesItsKeys) {
 
     // What a killed run left goes, and no keys of others.
     const live::EndpointsOptions cluster{.urls = {client_url(folder)}};
-    const auto write_as = [&](const std::string& run_id) {
+    const auto write_as = [&](const std::string& run_id, bool is_marked) {
       auto killed = make_endpoints_target({.urls = cluster.urls, .run_id = run_id});
       ASSERT_TRUE(killed.ok() && killed.value()->set_up().ok());
+      if (is_marked) killed.value()->mark_data(/*has_commands=*/false);
       expect_ok(Session(*killed.value(), "n1").perform("write", 3), 3);
     };
-    write_as("abcdefgh");
-    write_as("my-config");
+    write_as("abcdefgh", true);
+    write_as("settings", false);
     const auto left = make_endpoints_target(cluster).value()->remove_left_keys(1ms);
     ASSERT_TRUE(left.ok()) << left.error().to_string();
-    EXPECT_EQ(left.value().removed, std::vector<std::string>{"faultline/abcdefgh/: 1 key"});
+    EXPECT_EQ(left.value().removed, std::vector<std::string>{"faultline/abcdefgh/: 2 keys"});
+    EXPECT_EQ(left.value().unmarked, std::vector<std::string>{"faultline/settings/"});
     EXPECT_TRUE(left.value().in_use.empty());
     EXPECT_TRUE(make_endpoints_target(cluster).value()->remove_left_keys(1ms).value().removed.empty());
     expect_ok(owner.perform("read"), 1);

@@ -11,7 +11,7 @@ inline constexpr const char* record_file = "description.toml";
 // A file in the run directory that names the run's data, for as long as that may be in the cluster.
 inline constexpr const char* left_data_file = "left-behind.txt";
 
-// The resolved description, after a comment with a digest of each file beside it that its commands name.
+// The resolved description without its secrets, after a comment with a digest of each file beside it that its commands name.
 std::string record_of(const Description& system);
 // The names of the files that differ from such a record, the description's own first.
 std::vector<std::string> changed_since(const std::string& record, const Description& system);

@@ -19,6 +19,7 @@
 #include "adapters/features/campaign/feature.hpp"
 #include "adapters/features/campaign/pages.hpp"
 #include "adapters/features/guest/kernel.hpp"
+#include "adapters/options/secret_options.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
@@ -110,6 +111,7 @@ class CampaignVerb {
       return fail(
           Error::bad_input(toml.error().message, "give the path of a campaign, e.g. tests/campaigns/smoke.toml"),
           console_);
+    toml = concealed_toml(toml.value());
     auto matrix = campaign::read_matrix(file, toml.value());
     if (!matrix) return fail(matrix.error(), console_);
     matrix_ = std::move(matrix).value();

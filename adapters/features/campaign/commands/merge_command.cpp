@@ -12,6 +12,7 @@
 #include "adapters/features/campaign/ledger/record.hpp"
 #include "adapters/features/campaign/moved_pages.hpp"
 #include "adapters/features/campaign/pages.hpp"
+#include "adapters/options/output_options.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
@@ -159,6 +160,8 @@ int merge_command(const Settings& settings, Console& console, const HuntMerger& 
   std::string toml;
   const auto matrix = plan_in(settings.arguments()[0], toml);
   if (!matrix) return fail(matrix.error(), console);
+  if (auto may_write = check_output(out, Output::campaign, settings); !may_write)
+    return fail(may_write.error(), console);
   const campaign::CampaignPages pages{
       .out = out,
       .history = settings.given("history") ? settings.text("history") : matrix.value().history,

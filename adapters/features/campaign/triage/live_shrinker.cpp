@@ -27,7 +27,7 @@ LiveShrinker::LiveShrinker(Reproducer original, FaultTimeline timeline, ShrinkBu
       out_(std::move(out)),
       read_options_(std::move(read_options)),
       console_(console),
-      trials_(out_ / "candidate") {
+      trials_(out_ / fmt::format(".shrink-{:x}", random_seed())) {
   original_.rate = {};
   // Another bug that comes first would end each run too soon.
   const Instant seen = evident_at(original_.findings.front());
@@ -118,7 +118,10 @@ void LiveShrinker::count(const Trial& trial) {
   console_.progress(
       fmt::format("runs: {}{}", result_.runs, removes_faults ? fmt::format("  faults left: {}", left) : ""));
 
-  const std::filesystem::path kept = out_ / fmt::format("other-{}", result_.runs);
+  std::filesystem::path kept;
+  std::error_code ignored;
+  for (std::size_t number = result_.runs; kept.empty() || std::filesystem::exists(kept, ignored); ++number)
+    kept = out_ / fmt::format("other-{}", number);
   const std::size_t before = result_.others.size();
   for (const Finding& finding : trial.outcome.findings) {
     const auto is_same = [&](const auto& other) { return same_finding(other.first, finding); };

@@ -12,6 +12,7 @@
 #include "adapters/features/deployment/running_targets.hpp"
 #include "adapters/features/stores/clients/clients.hpp"
 #include "adapters/features/stores/clients/removal.hpp"
+#include "adapters/live/secrets/secret_variables.hpp"
 #include "data_record.hpp"
 #include "history/base/phrases.hpp"
 #include "left_data.hpp"
@@ -256,7 +257,7 @@ RunData data_of(const Description& system, const Visit& visit, const ClientsOpti
                .workload = std::string(clients.workload.name),
                .endpoints = visit.endpoints};
   for (const Parameter& parameter : system.parameters) {
-    if (parameter.variable.empty()) data.parameters[parameter.name] = parameter.value;
+    if (parameter.variable.empty()) data.parameters[parameter.name] = live::reveal_secrets(parameter.value);
   }
   return data;
 }

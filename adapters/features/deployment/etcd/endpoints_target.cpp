@@ -15,6 +15,7 @@
 #include "adapters/features/deployment/running_targets.hpp"
 #include "adapters/live/repeating.hpp"
 #include "history/base/phrases.hpp"
+#include "mark_requests.hpp"
 #include "member_identity.hpp"
 #include "member_source.hpp"
 #include "side_keys.hpp"
@@ -24,7 +25,7 @@ namespace {
 
 using members::MemberEndpoint;
 
-// The lock's folder is named like that of a run, so remove_left_keys() removes it once it has stopped changing.
+// The lock has a lease, so that of a killed run goes by itself.
 constexpr const char* lock_folder = "faultline/striking/";
 
 class EndpointsTarget final : public live::RunningTarget {
@@ -32,6 +33,7 @@ class EndpointsTarget final : public live::RunningTarget {
   EndpointsTarget(live::EndpointsOptions options, std::unique_ptr<EtcdMembers> source,
                   std::vector<MemberEndpoint> named)
       : RunningTarget(std::move(options)), source_(std::move(source)), named_(std::move(named)) {}
+  ~EndpointsTarget() override { mark_.stop(); }  // Its thread uses members that are destroyed before it.
 
   Result<void> set_up() override {
     if (auto reached = reach_named(); !reached) return reached;
@@ -50,7 +52,11 @@ class EndpointsTarget final : public live::RunningTarget {
     return {};
   }
 
+  void mark_data(bool has_commands) override { mark_.start(std::chrono::seconds(1), has_commands); }
+  std::optional<Duration> time_since_deletion() override { return mark_.time_since_deletion(); }
+
   std::optional<Error> lost() const override {
+    if (auto deletion = mark_.deletion()) return deletion;
     if (auto reason = gate_->stop_reason()) return reason;
     const auto login = source_->gateway_at(named_.front().url).login;
     return login ? login->lasting_rejection() : std::nullopt;
@@ -102,7 +108,7 @@ class EndpointsTarget final : public live::RunningTarget {
 
   std::map<std::string, std::string> describe() const override {
     std::map<std::string, std::string> facts{
-        {"network", "a cluster that was already running"}, {"reads", options_.reads}, {"key prefix", key_prefix_}};
+        {"network", "a cluster that was already running"}, {"reads", options_.reads}, {"key prefix", folder_}};
     const auto cluster = watch_.view();
     if (!cluster) return facts;
     std::set<std::string> protocols, releases;
@@ -157,7 +163,7 @@ class EndpointsTarget final : public live::RunningTarget {
     for (const MemberEndpoint& known : watch_.view()->member_endpoints()) {
       if (known.url.given != live::Endpoint{member.host, member.port}) continue;
       return is_same_member(source_->gateway_at(known.url), std::strtoull(known.member.c_str(), nullptr, 16), address,
-                            side_prefix_);
+                            folder_);
     }
     return Error::environment("the member has moved meanwhile");
   }
@@ -168,7 +174,6 @@ class EndpointsTarget final : public live::RunningTarget {
   }
 
   Result<live::KeyPlan> plan_keys() override {
-    has_side_keys_ = true;
     return live::KeyPlan{.prefix = once_prefix_, .most_kept = 5000, .lock = std::string(lock_folder) + "lock"};
   }
 
@@ -187,6 +192,7 @@ class EndpointsTarget final : public live::RunningTarget {
 
   // Any node of each cluster will do.
   Result<void> tear_down() override {
+    mark_.stop();
     space_watch_ = {};
     watch_.stop();
     if (!std::exchange(is_up_, false)) return {};
@@ -197,7 +203,7 @@ class EndpointsTarget final : public live::RunningTarget {
       if (cleaned.contains(id)) continue;
       Gateway gateway = source_->gateway_at(one.url);
       if (source_->gateway_failure_at(one.url)) gateway = gateway.speaking(/*grpc=*/true);
-      if (const auto deleted = delete_own_keys(gateway)) {
+      if (const auto deleted = delete_keys(gateway, folder_, options_.ready_limit)) {
         cleaned.insert(id);
         errors.erase(id);
       } else {
@@ -207,7 +213,7 @@ class EndpointsTarget final : public live::RunningTarget {
     if (errors.empty()) return {};
     return Error::environment(
         "the keys of this run remain in the cluster, because no node could delete them:" + errors.begin()->second,
-        "etcdctl del --prefix " + key_prefix_ + (has_side_keys_ ? "; etcdctl del --prefix " + side_prefix_ : ""));
+        "etcdctl del --prefix " + folder_);
   }
 
  private:
@@ -261,11 +267,12 @@ class EndpointsTarget final : public live::RunningTarget {
   // A run that was killed leaves its keys, and the restore of a backup brings back those of the run that took it.
   std::string keys_of_other_runs() {
     constexpr std::size_t most_named = 2;
-    const auto found = ask_folders(endpoint_of(nodes().front()).gateway, "faultline/", probe_limit);
+    const Gateway gateway = endpoint_of(nodes().front()).gateway;
+    const auto found = ask_folders(gateway, "faultline/", probe_limit);
     if (!found) return {};
     std::vector<std::string> names;
     for (const auto& [folder, revision] : found.value()) {
-      if (folder != lock_folder && folder != key_prefix_ && live::is_folder_of_run(folder)) names.push_back(folder);
+      if (const auto marked = has_mark(gateway, folder); marked && marked.value()) names.push_back(folder);
     }
     if (names.empty()) return {};
     const std::size_t more = names.size() - std::min(names.size(), most_named);
@@ -318,9 +325,13 @@ class EndpointsTarget final : public live::RunningTarget {
     return all;
   }
 
-  Result<std::int64_t> delete_own_keys(const Gateway& gateway) const {
-    auto deleted = delete_keys(gateway, key_prefix_, options_.ready_limit);
-    return deleted && has_side_keys_ ? delete_keys(gateway, side_prefix_, options_.ready_limit) : deleted;
+  [[nodiscard]] std::vector<Gateway> gateways_with_own_keys() const {
+    std::vector<Gateway> gateways;
+    for (const MemberEndpoint& one : endpoints_with_own_keys()) {
+      const Gateway gateway = source_->gateway_at(one.url);
+      gateways.push_back(source_->gateway_failure_at(one.url) ? gateway.speaking(/*grpc=*/true) : gateway);
+    }
+    return gateways;
   }
 
   [[nodiscard]] std::size_t known_quotas() const {
@@ -361,7 +372,14 @@ class EndpointsTarget final : public live::RunningTarget {
 
   Result<std::map<std::string, std::int64_t>> folders(const std::string& prefix) override {
     const auto gateway = any_gateway();
-    return gateway ? ask_folders(gateway.value(), prefix, options_.ready_limit) : gateway.error();
+    auto found = gateway ? ask_folders(gateway.value(), prefix, options_.ready_limit) : gateway.error();
+    if (found) found.value().erase(lock_folder);
+    return found;
+  }
+
+  Result<bool> is_marked(const std::string& folder) override {
+    const auto gateway = any_gateway();
+    return gateway ? has_mark(gateway.value(), folder) : gateway.error();
   }
 
   Result<std::int64_t> remove_folder(const std::string& folder) override {
@@ -373,11 +391,10 @@ class EndpointsTarget final : public live::RunningTarget {
   const std::shared_ptr<ClientGate> gate_ = std::make_shared<ClientGate>();
   const std::unique_ptr<EtcdMembers> source_;
   const std::vector<MemberEndpoint> named_;
-  // The keys beside those of the workload have a folder of their own, because `mvcc` reads and watches all of its folder.
-  const std::string side_prefix_ = "faultline/" + live::fresh_run_id() + "/";
-  const std::string once_prefix_ = side_prefix_ + "once/";
+  const std::string once_prefix_ = folder_ + "once/";
   std::string other_keys_;
-  bool is_up_ = false, has_side_keys_ = false;
+  bool is_up_ = false;
+  live::RunMark mark_{folder_, mark_requests(folder_, [this] { return gateways_with_own_keys(); })};
   members::MemberWatch watch_{*source_, [this] { return lost().has_value(); }};
   std::jthread space_watch_;
 };

@@ -5,6 +5,7 @@
 
 #include <thread>
 
+#include "run_mark.hpp"
 #include "running_target.hpp"
 
 namespace faultline::live {
@@ -14,13 +15,6 @@ namespace {
 constexpr std::string_view all_runs = "faultline/";
 
 }  // namespace
-
-// As fresh_run_id() makes them: whatever else lies there is somebody's own.
-bool is_folder_of_run(std::string_view folder) {
-  folder.remove_prefix(all_runs.size());
-  folder.remove_suffix(1);
-  return folder.size() == 8 && folder.find_first_not_of("abcdefghijklmnopqrstuvwxyz234567") == folder.npos;
-}
 
 SystemEvent split_event(const std::array<NodeName, 2>& nodes, const std::array<std::string, 2>& ids) {
   return {.kind = SystemEvent::Kind::diverged,
@@ -33,7 +27,7 @@ SystemEvent split_event(const std::array<NodeName, 2>& nodes, const std::array<s
 
 RunningTarget::RunningTarget(EndpointsOptions options)
     : options_(std::move(options)),
-      key_prefix_(fmt::format("{}{}/", all_runs, options_.run_id.empty() ? fresh_run_id() : options_.run_id)) {}
+      folder_(fmt::format("{}{}/", all_runs, options_.run_id.empty() ? fresh_run_id() : options_.run_id)) {}
 
 Result<void> RunningTarget::supports(const Fault& fault) const {
   return Error::environment(
@@ -65,14 +59,25 @@ Result<LeftKeys> RunningTarget::remove_left_keys(Duration pause) {
   const auto before = folders(prefix);
   if (!before) return before.error();
   LeftKeys left;
-  if (before.value().empty()) return left;
+  std::map<std::string, std::int64_t> marked;
+  for (const auto& [folder, revision] : before.value()) {
+    const auto has_mark = is_marked(folder);
+    if (!has_mark) return has_mark.error();
+    if (!has_mark.value()) {
+      left.unmarked.push_back(folder);
+    } else if (is_run_alive_here(folder)) {
+      left.in_use.push_back(folder);
+    } else {
+      marked.emplace(folder, revision);
+    }
+  }
+  if (marked.empty()) return left;
   std::this_thread::sleep_for(pause);
   const auto now = folders(prefix);
   if (!now) return now.error();
   for (const auto& [folder, revision] : now.value()) {
-    if (!is_folder_of_run(folder)) continue;
-    const auto known = before.value().find(folder);
-    if (known == before.value().end() || known->second != revision) {
+    if (!marked.contains(folder)) continue;
+    if (marked.at(folder) != revision) {
       left.in_use.push_back(folder);
       continue;
     }

@@ -15,12 +15,10 @@
 namespace faultline::live {
 
 struct LeftKeys {
-  std::vector<std::string> removed;  // "faultline/k3j2x9ab/: 12 keys"
-  std::vector<std::string> in_use;   // folders that changed meanwhile: their run goes on
+  std::vector<std::string> removed;   // "faultline/k3j2x9ab/: 12 keys"
+  std::vector<std::string> in_use;    // folders whose run is alive on this machine, or that changed meanwhile
+  std::vector<std::string> unmarked;  // folders that no run has marked as its own
 };
-
-// Whether a folder below faultline/, with its last slash, is named like that of a run.
-bool is_folder_of_run(std::string_view folder);
 
 struct KeyPlan {
   std::string prefix;         // of the keys that are written once; the target removes them in the end
@@ -127,6 +125,8 @@ class RunningTarget : public Target, public FaultPort {
  public:
   // Deletes what runs that were killed left in the cluster. It watches for `pause` which folders still change. Instead of set_up().
   Result<LeftKeys> remove_left_keys(Duration pause);
+  // Claims the run's folder, before the run writes to it; see RunMark. REQUIRES: set_up() has succeeded.
+  virtual void mark_data(bool /*has_commands*/) {}
 
   // The members to strike, or why the cluster could not bear that now. Any thread; it may wait for the nodes.
   [[nodiscard]] virtual Result<std::vector<RunningMember>> healthy_members();
@@ -162,11 +162,14 @@ class RunningTarget : public Target, public FaultPort {
 
   // The folders below the prefix, each with a number that changes when its keys do: {"faultline/k3j2x9ab/": 4711}.
   virtual Result<std::map<std::string, std::int64_t>> folders(const std::string& prefix) = 0;
+  virtual Result<bool> is_marked(const std::string& /*folder*/) { return false; }
   // How many keys it had.
   virtual Result<std::int64_t> remove_folder(const std::string& folder) = 0;
 
   const EndpointsOptions options_;
-  const std::string key_prefix_;
+  const std::string folder_;
+  // The keys of the workload have a folder of their own in it, because `mvcc` reads and watches all of that.
+  const std::string key_prefix_ = folder_ + "keys/";
 };
 
 }  // namespace faultline::live

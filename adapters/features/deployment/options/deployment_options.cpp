@@ -13,7 +13,6 @@
 #include "adapters/features/deployment/run/deployment_config.hpp"
 #include "adapters/features/deployment/run/faults/fault_plan.hpp"
 #include "adapters/features/deployment/run/faults/host_survey.hpp"
-#include "adapters/live/secrets/secret_search.hpp"
 #include "adapters/options/shipped.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/read_file.hpp"
@@ -104,12 +103,8 @@ Result<void> settle_outage_clients(Settings& settings) {
 }
 
 Result<void> settle_command(Settings& settings) {
-  const std::string command = settings.text("command");
-  if (command.find("****") != std::string::npos)
+  if (settings.text("command").contains("****"))
     return Error::bad_input("the recorded command has a masked secret", "give it again after --");
-  for (const std::string_view secret : live::find_secrets_in(command, live::TextKind::log))
-    live::declare_secret(std::string(secret));
-  settings.set("command", live::mask_logged_secrets(command, *live::declared_secrets()));
   if (!settings.given("time-limit")) settings.set("time-limit", "1h");
   return {};
 }

@@ -6,6 +6,7 @@
 #include "access.hpp"
 #include "adapters/cli/targets/targets.hpp"
 #include "adapters/features/deployment/described/left_data.hpp"
+#include "adapters/features/deployment/members/run_mark.hpp"
 #include "adapters/features/setup/feature.hpp"
 #include "adapters/options/catalogue.hpp"
 #include "deployment_options.hpp"
@@ -58,15 +59,16 @@ int examine_cluster(const Settings& settings, Console& console) {
 
 // What killed runs left in a cluster that is not ours: keys.
 Result<std::vector<std::string>> heal_cluster(const Settings& settings) {
-  constexpr Duration pause = std::chrono::seconds(10);  // whoever is at work writes in that time, or has given up
   const auto target = running_cluster(settings);
   if (!target) return target.error();
-  const auto left = target.value()->remove_left_keys(pause);
+  const auto left = target.value()->remove_left_keys(live::heal_pause);
   if (!left) return left.error();
   std::vector<std::string> lines;
   for (const std::string& line : left.value().removed) lines.push_back("removed " + line);
   for (const std::string& folder : left.value().in_use)
     lines.push_back(fmt::format("left alone: {} is in use", folder));
+  for (const std::string& folder : left.value().unmarked)
+    lines.push_back(fmt::format("left alone: no run has marked {} as its own", escape_controls(folder)));
   return lines;
 }
 

@@ -6,6 +6,7 @@
 
 #include <faultline/text.hpp>
 
+#include "adapters/features/deployment/members/run_mark.hpp"
 #include "adapters/features/deployment/members/running_target.hpp"
 #include "adapters/features/deployment/running_targets.hpp"
 #include "adapters/features/redis/client.hpp"
@@ -13,6 +14,7 @@
 #include "adapters/live/http/urls.hpp"
 #include "adapters/live/secrets/secrets.hpp"
 #include "history/base/parse_number.hpp"
+#include "history/base/phrases.hpp"
 
 namespace faultline::redis {
 namespace {
@@ -57,20 +59,28 @@ class EndpointTarget final : public live::RunningTarget {
                         .operation_timeout = options_.operation_timeout,
                         .is_refused = is_refused_});
   }
-  std::optional<Error> lost() const override { return *is_refused_ ? std::optional(wrong_password()) : std::nullopt; }
+  // Each request logs in anew, and a password that has changed must not be tried again and again. So
+  // the mark is watched only where the time of a deletion matters.
+  void mark_data(bool has_commands) override {
+    mark_.start(has_commands ? std::optional(std::chrono::seconds(1)) : std::nullopt, has_commands);
+  }
+  std::optional<Duration> time_since_deletion() override {
+    return *is_refused_ ? std::nullopt : mark_.time_since_deletion();
+  }
+  std::optional<Error> lost() const override { return *is_refused_ ? wrong_password() : mark_.deletion(); }
   live::Endpoint client_endpoint(const NodeName&) const override { return given_; }
   std::map<std::string, std::string> describe() const override {
     return {{"redis", version_},
             {"node " + given_.to_string(), "redis " + version_},
             {"network", "a server that was already running; no faults"},
-            {"key prefix", key_prefix_}};
+            {"key prefix", folder_}};
   }
   Result<void> tear_down() override {
     if (!std::exchange(is_up_, false)) return {};
-    const auto removed = remove_folder(key_prefix_);
+    const auto removed = remove_folder(folder_);
     if (removed) return {};
     return Error::environment(fmt::format("keys of this run, which begin with {}, may remain in the server: {}",
-                                          key_prefix_, removed.error().message));
+                                          folder_, removed.error().message));
   }
 
  private:
@@ -109,6 +119,40 @@ class EndpointTarget final : public live::RunningTarget {
     return hashes;
   }
 
+  Result<bool> is_marked(const std::string& folder) override {
+    const auto mark = ask({"MGET", live::mark_key(folder)});  // GET would fail on a key of another type.
+    if (!mark) return mark.error();
+    return std::ranges::contains(mark.value().items, live::mark_value(folder), &Reply::text);
+  }
+
+  // These ids change when the server restarts, or takes the data of another one.
+  Result<std::string> origin_of_data() {
+    const auto info = ask({"INFO"});
+    if (!info) return info.error();
+    std::vector<std::string> lines = split(info.value().text, '\n');
+    std::erase_if(lines, [](const std::string& line) {
+      return !line.starts_with("run_id:") && !line.starts_with("master_replid:");
+    });
+    return join(lines, "");
+  }
+
+  Result<void> write_mark() {
+    const auto origin = origin_of_data();
+    const auto written = origin ? ask({"SET", live::mark_key(folder_), live::mark_value(folder_)}) : origin.error();
+    if (!written) return written.error();
+    origin_of_mark_ = origin.value();
+    return {};
+  }
+
+  Result<live::RunMark::State> read_mark() {
+    using State = live::RunMark::State;
+    const auto marked = is_marked(folder_);
+    if (marked && marked.value()) return State::present;
+    const auto origin = marked ? origin_of_data() : marked.error();
+    if (!origin) return origin.error();
+    return origin.value() == origin_of_mark_ ? State::deleted : State::lost;
+  }
+
   Result<std::int64_t> remove_folder(const std::string& folder) override {
     constexpr std::size_t at_once = 1000;
     const auto keys = keys_under(folder);
@@ -137,9 +181,10 @@ class EndpointTarget final : public live::RunningTarget {
   }
 
   live::Endpoint given_;
-  std::string greeting_, version_;
+  std::string greeting_, version_, origin_of_mark_;
   bool is_up_ = false;
   const std::shared_ptr<std::atomic<bool>> is_refused_ = std::make_shared<std::atomic<bool>>(false);
+  live::RunMark mark_{folder_, {.write = [this] { return write_mark(); }, .read = [this] { return read_mark(); }}};
 };
 
 }  // namespace

@@ -103,7 +103,7 @@ Property command_property(const DeploymentConfig& config, const OperatorRecord& 
     if (goal.count < goal.attempts) property.doubt = (config.command.empty() ? goal.name + ": " : "") + goal.reason;
   }
   if (!config.command.empty()) {
-    const std::string command = clip(shown_line(config.command), 200);
+    const std::string command = clip(shown_program(config.command), 200);
     if (property.count > 0)
       property.evidence = fmt::format("{}: exit 0 after {}", command, to_text(operated.command_time));
     if (!property.doubt.empty()) property.doubt = command + ": " + property.doubt;

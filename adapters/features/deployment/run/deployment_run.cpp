@@ -26,6 +26,7 @@ bool DeploymentRun::compares_members() const {
 Result<void> DeploymentRun::prepare() {
   if (running_ == nullptr) return {};
   announce();
+  running_->mark_data(deployment_of(config_).acts() && !deployment_of(config_).hosts);
   run_.recovery.departed = [this] { return running_->departed(); };
   if (auto claimed = claim(); !claimed) return claimed;
   return plan_for_listed_members();

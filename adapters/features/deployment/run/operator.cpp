@@ -302,7 +302,7 @@ void Operator::run_command() {
     record_.goals = {required_goal("the command", 1, "it was " + why, "The command was " + why + ".")};
     return print("the command was " + why);
   }
-  mark(shown_line(deployment_of(config_).command));
+  mark(shown_program(deployment_of(config_).command));
   const auto ran = execute_command();
   shares_terminal_ = false;
   mark("end");

@@ -13,6 +13,7 @@
 #include "adapters/cli/check/reading/guesses.hpp"
 #include "adapters/cli/check/reading/misreading.hpp"
 #include "adapters/cli/check/store_directory.hpp"
+#include "adapters/options/output_options.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/run/results/run_directory.hpp"
@@ -137,6 +138,8 @@ int shrink_command(const Settings& given, Console& console, const std::function<
   }
   auto source = source_of(given);
   if (!source) return fail(source.error(), console);
+  if (auto may_write = check_output(source.value().out, Output::minimal_history, given); !may_write)
+    return fail(may_write.error(), console);
   Settings settings = settings_of_model(source.value().settings);
   const Stopwatch since;
   const Limits limits = limits_of(settings, "time-limit", since);

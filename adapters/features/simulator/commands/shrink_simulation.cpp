@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "adapters/cli/check/judge.hpp"
+#include "adapters/options/output_options.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
@@ -66,6 +67,15 @@ class Shrinking {
   int go(const std::filesystem::path& source) {
     auto read = read_scenario(source);
     if (!read) return fail(read.error(), console_);
+    out_ =
+        settings_.given("out") ? std::filesystem::path(settings_.text("out")) : source.parent_path() / "scenario.json";
+    page_ = std::filesystem::path(out_).replace_extension(".html");
+    if (page_ == out_)
+      return fail(Error::bad_input(out_.string() + ": the page gets this name", "name a file.json"), console_);
+    for (const auto& may_write :
+         {check_output(out_, Output::scenario, settings_), check_output(page_, Output::page, settings_)}) {
+      if (!may_write) return fail(may_write.error(), console_);
+    }
     auto drawn = cli::drawn(read.value().run);
     if (!drawn) return fail(drawn.error(), console_);
     SimRun run = std::move(drawn).value();
@@ -134,11 +144,9 @@ class Shrinking {
                                      "the simulator is not deterministic; please report this seed"),
                   console_);
     }
-    std::filesystem::path out = settings_.text("out");
-    if (out.empty()) out = source.parent_path() / "scenario.json";
-    ScenarioFile scenario = scenario_of(result, out.stem().string());
+    ScenarioFile scenario = scenario_of(result, out_.stem().string());
     // What cannot be written is told; the finding is told all the same.
-    const bool kept = told(write_file(out, to_json(scenario)));
+    const bool kept = told(write_file(out_, to_json(scenario)));
     if (settings_.given("save")) {
       // A regression outlives this build: it expects the failure, not every step of it.
       const std::filesystem::path saved = settings_.text("save");
@@ -147,9 +155,8 @@ class Shrinking {
       regression.hash.reset();
       told(write_file(saved, to_json(regression)));
     }
-    std::filesystem::path page = std::filesystem::path(out).replace_extension(".html");
-    if (!told(write_page(result, out, page))) page.clear();
-    tell(scenario, outcome, kept ? out : source, page);
+    if (!told(write_page(result, kept ? out_ : source, page_))) page_.clear();
+    tell(scenario, outcome, kept ? out_ : source, page_);
     return interrupts() > 0 ? 130 : 1;
   }
 
@@ -200,6 +207,7 @@ class Shrinking {
   Console& console_;
   Duration limit_;
   Stopwatch watch_;
+  std::filesystem::path out_, page_;
   SimRun original_;
   std::string signature_;
   std::size_t runs_ = 0;

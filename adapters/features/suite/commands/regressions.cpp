@@ -29,7 +29,7 @@ campaign::Options regression_options(const triage::Reproducer& saved, const camp
   campaign::Options options{{"workload", settings.text("workload")}};
   for (const OptionSpec& option : find_verb("run")->options) {
     if (settings.given(option.name) && option.name != "seed")
-      options[std::string(option.name)] = settings.text(option.name);
+      options[std::string(option.name)] = settings.concealed_text(option.name);
   }
   for (const auto& [name, text] : settings.parameters()) options["parameters." + name] = text;
   for (const auto& [name, text] : settings.nemesis_parameters()) {

@@ -5,6 +5,7 @@
 #include "adapters/cli/check/judge.hpp"
 #include "adapters/features/campaign/moved_pages.hpp"
 #include "adapters/features/suite/hunt/hunt_directory.hpp"
+#include "adapters/platform/outputs.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 
@@ -40,20 +41,15 @@ bool is_suite_directory(const std::string& directory) {
 Result<fs::path> make_suite_directory(const fs::path& directory) {
   fs::path out = (directory / "").parent_path();
   std::error_code error;
-  if (fs::exists(out / "results.jsonl", error) || fs::exists(out / "history.jsonl", error))
-    return Error::bad_input(out.string() + ": this directory belongs to a run, hunt or campaign",
-                            "name another one with --out");
-  for (const char* const name : {"index.html", "summary.md"}) {
-    if (fs::exists(out / name, error) && !is_suite_directory(out))
-      return Error::bad_input((out / name).string() + ": this file is not from a suite, and would be replaced",
-                              "name another directory with --out");
-  }
+  if (auto may_write = check_output(out, Output::suite); !may_write) return may_write.error();
   // If this suite is killed, `merge` must not take the earlier one for it.
   if (is_suite_directory(out)) fs::remove(out / shard_file, error);
   fs::create_directories(out, error);
-  if (!error) return out;
-  return Error::environment(fmt::format("{}: cannot create the directory: {}", out.string(), error.message()),
-                            "choose a writable one with --out");
+  if (error)
+    return Error::environment(fmt::format("{}: cannot create the directory: {}", out.string(), error.message()),
+                              "choose a writable one with --out");
+  if (auto marked = write_file(out / unfinished_suite_file, ""); !marked) return marked.error();
+  return out;
 }
 
 int report_suite(reports::SuiteReport report, ProblemAccounts& accounts, const Settings& settings, Console& console) {
@@ -70,6 +66,7 @@ int report_suite(reports::SuiteReport report, ProblemAccounts& accounts, const S
     const auto written = write_file(out / name, render(report));
     if (!written) report.harness_error = runner::in_one_sentence(written.error());
   }
+  if (is_suite_directory(out)) fs::remove(out / unfinished_suite_file, ignored);
   console.summary(render_suite_markdown(report));
   console.result(console.json() ? render_suite_json(report) : render_suite_terminal(report, console.style()));
   if (settings.flag("open")) open_in_browser(out / "index.html", console);

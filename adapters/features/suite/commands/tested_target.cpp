@@ -27,7 +27,7 @@ std::string plain_name(std::string name) {
 
 // A stored hunt may be resumed or merged in another directory.
 std::string text_for_runs(const Settings& settings, std::string_view name) {
-  const std::string text = settings.text(name);
+  const std::string text = settings.concealed_text(name);
   if (name == "system" || name == "compose") return std::filesystem::absolute(text).lexically_normal().string();
   return name == "model-program" ? model::anchored(text, model_directory(settings)) : text;
 }

@@ -145,7 +145,7 @@ live::ReadMessages Reader::read_all(std::vector<WireMessage> messages, std::stri
   if (!checker_.known().has_entries || !meanings_.problem().empty()) read.contents.emplace_back();
   read.type = all->back().arrow->label.empty() ? live::mask_secrets(messages.back().name) : all->back().arrow->label;
   read.body = [body = std::move(messages.back().body)] {
-    return body.is_null() ? "" : live::mask_secrets(to_json(body));
+    return body.is_null() ? "" : live::mask_logged_secrets(to_json(body), *live::declared_secrets());
   };
   read.on_delivery = [this, all, has_receiver_closed = back.has_ended] {
     const std::lock_guard lock(mutex_);

@@ -52,6 +52,8 @@ struct Target {
   [[nodiscard]] virtual std::optional<Error> denial_of_clocks() const { return std::nullopt; }
   // Why the run cannot go on, whatever is healed: a machine is gone, or its disk is full. Never waits. REQUIRES: between set_up() and tear_down().
   [[nodiscard]] virtual std::optional<Error> lost() const { return std::nullopt; }
+  // If another client has deleted the run's data, how long ago that was last seen whole. It waits for the system.
+  virtual std::optional<Duration> time_since_deletion() { return std::nullopt; }
   // Before set_up(): from then on crashes and fatal log lines are recorded, crashed daemons are restarted, and a node that does
   // not come back within the limit is an event instead of an error of heal_all(). Daemons that somebody else runs are not seen.
   virtual void supervise(Duration /*recovery_limit*/) {}

@@ -119,13 +119,35 @@ class Containers(WithOwnPodman):
             self.assertEqual(self.things(), before)
         self.sh('touch scratch/still-works')
 
-    def test_no_keys_stay_in_bind_mounted_data(self):
-        self.valid(self.project(*((f'["{name}:/data"]', f'["./data/{name}:/data"]') for name in 'abc')) + ' --nemesis none', 2)
-        self.assertTrue((self.folder / 'shop/data/a/etcd').exists())
+    def test_a_copy_writes_to_none_of_the_projects_bind_mounts_and_volumes(self):
+        binds = [(f'["{name}:/data"]', f'["./data/{name}:/data"]') for name in 'abc']
+        writer = ('command: [/usr/bin/sleep, "1000"], volumes: ["precious:/precious"]',
+                  'command: [/usr/bin/etcd, --data-dir, /precious/d, --log-outputs, /note, --logger, zap], volumes: ["precious:/precious", "./note:/note"]')
+        self.write('shop/note', 'mine')
+        options = self.project(*binds, writer) + ' --nemesis kill'
+        volume = self.sh('podman volume inspect -f "{{.Mountpoint}}" precious').strip()
+        files = f'find shop {volume} -printf "%p %s %T@\\n" | sort'
+        before = self.sh(files), self.things()
+        self.valid(options, 6)
+        self.assertEqual((self.sh(files), self.things()), before)
+        # The copy begins with the data that the project has.
         self.sh('cd shop; podman-compose up -d')
         etcdctl = 'etcdctl --endpoints $(podman inspect -f "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}" shop_a_1):2379'
         self.eventually(lambda: 'OK' in self.sh(f'{etcdctl} put theirs kept', None))
-        self.assertEqual(self.sh(f'{etcdctl} get --prefix ""').split(), ['theirs', 'kept'])
+        self.sh('cd shop; podman-compose down')
+        before = self.sh(files)
+        self.valid(options, 6)
+        self.assertEqual(self.sh(files), before)
+        self.assertIn('restarting member', self.read('runs/latest/nodes/a/daemon.log').partition('became')[0])
+
+    def test_storage_that_cannot_be_copied_is_refused(self):
+        before = self.things()
+        for change, reason in ((('{name: precious}', '{external: true}'), 'the volume precious, which it cannot replace: it is external'),
+                               (('{name: precious}', '{driver_opts: {type: none, o: bind, device: /srv}}'), 'it has driver options'),
+                               (('"precious:/precious"', '"/sys/fs:/precious"'), 'the bind mount /sys/fs cannot be copied'),
+                               (('volumes: ["precious:/precious"]', 'volumes_from: ["container:db"]'), 'outside the project')):
+            self.expect(f'faultline run {self.project(change)} --nemesis none', 3, reason + '.*:ro')
+            self.assertEqual(self.things(), before)
 
     def test_a_partition_cuts_ipv6_too(self):
         project = self.project(self.on_network('--ipv6'), ('http://0.0.0.0:2380', 'http://[::]:2380'))

@@ -27,7 +27,7 @@ class Secrets(AsAUser):
         self.valid('--system kv', 1)
         self.expect_no_login('runs')
         self.assertIn('HTTP 500 ' + '*' * len(LOGIN), [event.get('error') for event in self.history()])
-        self.assertIn('HIDDEN-flag', self.read('runs/latest/nodes/n1/daemon.log'))
+        self.assertNotIn('HIDDEN-flag', self.read('runs/latest/nodes/n1/daemon.log'))
         for plant, sentence in (('panic', r'panic: login \*+ refused'), ('value', r'"\*+"')):
             self.expect(f'faultline run --system kv --set plant={plant} --time-limit 3s', 1, sentence)
             self.expect_no_login('runs')
@@ -79,7 +79,9 @@ class Secrets(AsAUser):
 
     def test_a_bundle_has_no_secret_and_still_replays(self):
         self.sh('faultline run --system kv --set plant=panic --time-limit 3s', 1)
-        self.assertIn('guest:HIDDEN@queue', self.read('runs/latest/nodes/n1/daemon.log'))
+        self.assertIn('guest:******@queue', self.read('runs/latest/nodes/n1/daemon.log'))
+        # A run of an earlier release has such a secret in its log.
+        self.edit('runs/latest/nodes/n1/daemon.log', 'guest:******@queue', 'guest:HIDDEN@queue')
         self.sh('faultline bundle runs/latest')
         self.expect_no_login('finding')
         self.sh('grep -rn HIDDEN finding', 1)

@@ -204,9 +204,10 @@ int save_finding(const Settings& settings, Console& console) {
   reproducer.keep_first_finding();
   reproducer.rate.pending = 0;
   fs::path file = settings.text("save");
-  if (file.extension() != ".toml") file /= file_name_of(reproducer.findings.front());
   std::error_code ignored;
-  if (fs::exists(file, ignored))
+  if (file.extension() != ".toml" && !fs::is_regular_file(file, ignored))
+    file /= file_name_of(reproducer.findings.front());
+  if (fs::exists(fs::symlink_status(file, ignored)))
     return fail(Error::bad_input(file.string() + " already exists", "remove it, or name another file"), console);
   fs::create_directories(file.parent_path(), ignored);
   if (auto written = write_finding_file(file, reproducer, "/"); !written) return fail(written.error(), console);

@@ -10,6 +10,7 @@
 #include "adapters/features/campaign/triage/finding_file.hpp"
 #include "adapters/features/campaign/triage/live_shrinker.hpp"
 #include "adapters/features/guest/kernel.hpp"
+#include "adapters/options/output_options.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
@@ -123,6 +124,9 @@ Result<void> complete_kept_run(const ShrunkFinding& shrunk, const fs::path& kept
 
 int shrink_live(const Settings& settings, Console& console) {
   const fs::path directory = settings.arguments()[0];
+  const fs::path out = settings.given("out") ? fs::path(settings.text("out")) : directory;
+  if (auto may_write = check_output(out, Output::shrunk_run, settings); !may_write)
+    return fail(may_write.error(), console);
   auto read = triage::read_recorded_run(directory, settings.text("finding"), read_run_options);
   if (!read) return fail(read.error(), console);
   Reproducer& original = read.value();
@@ -134,6 +138,7 @@ int shrink_live(const Settings& settings, Console& console) {
     return fail(Error::bad_input("this run struck a running cluster, which shrinking would do again and again",
                                  "run it with fewer faults or --actions"),
                 console);
+  if (auto known = to_settings(original.run).require_secrets(); !known) return fail(known.error(), console);
   original.keep_first_finding();
   const Finding& finding = original.findings.front();
   // With --out, as in a hunt, a run without faults is still replayed for its rate.
@@ -147,7 +152,6 @@ int shrink_live(const Settings& settings, Console& console) {
   const std::size_t faults = size_of(original.episode);
   console.phase("shrink", fmt::format("{}  {}", harmless_line(finding_name(finding)),
                                       counted(faults, unit_of(original.episode))));
-  const fs::path out = settings.given("out") ? fs::path(settings.text("out")) : directory;
   const triage::ShrinkBudget budget{
       .time = settings.given("time-limit") ? settings.duration("time-limit") : std::chrono::minutes(10),
       .candidates = settings.number("candidates"),

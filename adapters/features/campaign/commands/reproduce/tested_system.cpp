@@ -72,6 +72,7 @@ Result<bool> choose_tested_system(Settings& run, const fs::path& source, const S
   }
   const Settings before_set = run;  // What --set changes is no change of a file.
   if (auto set = run.set_keys(asked.deferred_keys()); !set) return set.error();
+  if (auto known = asked.given("save") ? Result<void>() : run.require_secrets(); !known) return known.error();
 
   const bool has_other_timing = asked.given("deterministic") && (asked.flag("deterministic") || was_deterministic);
   bool has_changed = has_other_binary || !asked.deferred_keys().empty() || has_other_timing;

@@ -139,26 +139,12 @@ Result<void> Bundler::copy() {
   }
   recorded_.schedule = recorded_.schedule.filename();
   recorded_.out.clear();
-  return write_file(out_ / "run.toml", in_files_.masked(recorded_.to_toml()));
+  return write_file(out_ / "run.toml", recorded_.to_toml());
 }
 
-// In the system's own files, a plain word or a number may well mean something else.
-void Bundler::add_secret(const std::string& secret) {
-  everywhere_.add(secret);
-  const bool is_plain_word = secret.find_first_not_of("abcdefghijklmnopqrstuvwxyz") == std::string::npos;
-  const bool is_number = secret.find_first_not_of("0123456789") == std::string::npos;
-  if (!is_plain_word && !is_number) in_files_.add(secret);
-}
-
-// A log may repeat a secret without the name that gave it away. One that has ever new ones would make masking slow.
-void Bundler::find_logged_secrets() {
-  constexpr std::size_t most_secrets = 50;
-  std::set<std::string> logged;
-  const auto search = [&](const std::string& text) {
-    for (const std::string_view secret : live::find_secrets_in(text, live::TextKind::log)) {
-      if (logged.size() < most_secrets) logged.emplace(secret);
-    }
-  };
+// A run of an earlier release has not masked these.
+void Bundler::declare_logged_secrets() const {
+  const auto search = [](const std::string& text) { live::declare_logged_secrets(text); };
   for (const fs::path& log : logs_of(run_)) {
     std::error_code ignored;
     if (log.extension() != ".log" || !fs::is_regular_file(fs::symlink_status(log, ignored))) continue;
@@ -175,29 +161,23 @@ void Bundler::find_logged_secrets() {
   if (const auto read = read_history_file((run_ / "history.jsonl").string(), {.format = Format::jsonl})) {
     for (const RuleViolation& violation : rule_violations(read.value().history)) search(violation.message);
   }
-  for (const std::string& secret : logged) add_secret(secret);
 }
 
 Result<void> Bundler::find_secrets(const systems::Description* system) {
   const fs::path directory = system != nullptr ? system->file.parent_path() : run_;
+  if (system != nullptr) systems::declare_secrets(*system);
+  declare_logged_secrets();
+  everywhere_ = *live::declared_secrets();
+  in_files_ = everywhere_.distinctive();
   const auto search = [&](const std::string& text, live::TextKind kind) {
-    for (const std::string& secret : live::secrets_of_file(text, kind, directory)) in_files_.add(secret);
-  };
-  for (const char* name : {"run.toml", systems::record_file}) {
-    if (const auto text = read_file(run_ / name)) search(text.value(), live::TextKind::configuration);
-  }
-  std::vector<std::string> of_variables = live::secrets_of_environment();
-  if (system != nullptr) {
-    for (const fs::path& file : files_of(*system, recorded_))
-      search(text_to_copy(*system, file).value_or(""), live::kind_of_file(file));
-    for (const systems::Parameter& parameter : system->parameters) {
-      if (const char* value = parameter.variable.empty() ? nullptr : std::getenv(parameter.variable.c_str()))
-        of_variables.emplace_back(value);
+    for (const std::string& secret : live::secrets_of_file(text, kind, directory)) {
+      in_files_.add(secret);
+      everywhere_.add(secret);
     }
-  }
-  everywhere_ = in_files_;
-  for (const std::string& secret : of_variables) add_secret(secret);
-  find_logged_secrets();
+  };
+  if (const auto text = read_file(run_ / systems::record_file)) search(text.value(), live::TextKind::configuration);
+  for (const fs::path& file : system != nullptr ? files_of(*system, recorded_) : std::set<fs::path>())
+    search(text_to_copy(*system, file).value_or(""), live::kind_of_file(file));
   if (recorded_.password_file.empty()) return {};
   const auto password = read_file(recorded_.password_file);
   if (!password)

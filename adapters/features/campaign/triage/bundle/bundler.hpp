@@ -28,8 +28,7 @@ class Bundler {
 
  private:
   Result<void> find_secrets(const systems::Description* system);
-  void add_secret(const std::string& secret);
-  void find_logged_secrets();
+  void declare_logged_secrets() const;
   Result<void> write(const std::filesystem::path& name, const std::string& text) const;
   Result<void> copy_file(const std::filesystem::path& from, const std::filesystem::path& name) const;
   Result<void> copy_log(const std::filesystem::path& file);

@@ -3,6 +3,8 @@
 #include <unistd.h>
 
 #include <fstream>
+#include <iomanip>
+#include <sstream>
 
 #include <faultline/live/daemon.hpp>
 #include <faultline/text.hpp>
@@ -60,6 +62,14 @@ std::vector<std::string> shell_command(const std::string& command, Variables var
   }
   std::error_code ignored;
   return live::within(std::filesystem::current_path(ignored), variables, {"/bin/sh", "-ec", command});
+}
+
+std::string shown_program(const std::string& command) {
+  std::istringstream words(live::mask_in_own_text(command));
+  std::string program, argument;
+  while (words >> std::quoted(program, '\'') && program.contains('=')) {
+  }
+  return shown_line(words >> argument ? program + " …" : program);
 }
 
 std::string shown_line(const std::string& text) {

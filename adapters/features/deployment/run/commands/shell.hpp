@@ -15,6 +15,8 @@ std::vector<std::string> shell_command(const std::string& command, Variables var
 
 // One line for a person, without secrets.
 std::string shown_line(const std::string& text);
+// Only the program of a command, for results. Its arguments may hold a secret that has no name.
+std::string shown_program(const std::string& command);
 // The last lines of a command's output as one such line, behind a colon. Empty if there was no output.
 std::string quoted_output(const std::string& output);
 

@@ -1,1 +1,1 @@
-faultline_user_tests(deployments operating nights harm outcomes renewals)
+faultline_user_tests(deployments operating nights harm heal outcomes renewals)

@@ -97,10 +97,12 @@ class Outcomes(RunningEtcd):
         self.expect(f'{CLUSTER} -- touch struck', 2, r'no voter to spare.*the peer address of m3 is in doubt')
 
     def test_real_the_result_names_keys_of_other_runs_and_says_that_roles_are_not_compared(self) -> None:
-        for words in ('put faultline/abcd2345/k 1', 'user add root:rootword', 'user grant-role root root', 'auth enable'):
+        for words in ('put faultline/abcd2345/.mark "a run of faultline owns faultline/abcd2345/"', 'put faultline/settings/k 1',
+                      'user add root:rootword', 'user grant-role root root', 'auth enable'):
             self.sh(f'members ctl 1 {words}')
         result = self.sh(f'{ONE} --cluster --user root:rootword --time-limit 2s')
         self.assertRegex(result, '(?s)users and roles.*under faultline/abcd2345/.*doctor --heal')
+        self.assertNotIn('settings', result)
 
     def test_real_a_member_in_a_crash_loop_is_named(self) -> None:
         self.start("sh -c 'until [ -e changed ]; do sleep 0.1; done; while sleep 2; do members stop 3; sleep 2; members start 3; members ready 3; done' >loop 2>&1")

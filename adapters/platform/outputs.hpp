@@ -1,0 +1,42 @@
+// What a subcommand may replace: only a file that Faultline has written, and never one of its inputs.
+//
+// A subcommand asks before it begins its work. A file is recognised by its content, so that the outputs of earlier
+// releases count too. A directory may hold other files, as long as none has a name that the subcommand writes.
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <vector>
+
+#include <faultline/result.hpp>
+
+namespace faultline {
+
+enum class Output : std::uint8_t {
+  none,
+  // Files.
+  page,
+  minimal_history,
+  certificate,
+  scenario,
+  // Directories.
+  runs,        // run directories, and the link `latest`
+  campaign,    // also of a hunt
+  suite,       // whole, or a shard
+  nights,      // one new file for each campaign
+  shrunk_run,  // the directory `shrunk`
+  // It depends on the subcommand's arguments, or on --replace. The subcommand then does the check.
+  checked_later
+};
+
+// Bad input if writing this output there would replace one of `inputs`, or something that Faultline has not written.
+Result<void> check_output(const std::filesystem::path& path, Output kind,
+                          const std::vector<std::filesystem::path>& inputs = {});
+
+// Whether the name `latest` in this directory is free, or the link to a run.
+bool may_replace_latest(const std::filesystem::path& runs);
+
+// A suite has this file from its start until it writes its result.
+inline constexpr const char* unfinished_suite_file = "unfinished-suite";
+
+}  // namespace faultline
