@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 #include <fstream>
@@ -15,6 +16,7 @@
 #include "history/rewriting/answers.hpp"
 #include "omissions.hpp"
 #include "reports/text/prefix_lines.hpp"
+#include "reports/words.hpp"
 
 namespace faultline {
 namespace {
@@ -29,6 +31,29 @@ void write_test_page(const std::string& page, ReportInput& input) {
   input.unwritten.push_back(
       fmt::format("cannot write {}: {}", escape_controls(page), std::generic_category().message(errno)));
   input.report_path.clear();
+}
+
+// The proof of a violation need not have the call that caused it, such as a push that was half done.
+std::string overlapping_calls(const History& history, const Anomaly& anomaly) {
+  constexpr std::size_t most_named = 8;
+  const auto overlap = [&](OperationIndex a, OperationIndex b) {
+    return history.invoked(a) < history.completed(b) && history.invoked(b) < history.completed(a);
+  };
+  if (anomaly.culprit == none) return {};
+  const std::span<const OperationIndex> suspects =
+      anomaly.core.size() > most_named ? std::span(&anomaly.culprit, 1) : std::span(anomaly.core);
+  std::string lines;
+  std::size_t named = 0;
+  for (OperationIndex o = 0; o < history.operation_count() && named < most_named; ++o) {
+    if (history.operation_key_id(o) != history.operation_key_id(anomaly.culprit) || history.outcome(o) == Outcome::fail)
+      continue;
+    const auto other = std::ranges::find_if(suspects, [&](OperationIndex suspect) { return overlap(o, suspect); });
+    if (other == suspects.end() || std::ranges::contains(anomaly.core, o)) continue;
+    lines += fmt::format("  {} {}, during {}\n", reports::process_text(history, o),
+                         reports::operation_text(history, o, false), reports::operation_text(history, *other, false));
+    ++named;
+  }
+  return lines.empty() ? lines : "\nThe calls that ran at the same time, and may have raced with these:\n" + lines;
 }
 
 AssertionOutcome pass_with_omissions(const History& history, std::string message) {
@@ -70,6 +95,7 @@ AssertionOutcome unescaped_outcome(const History& history, const M& model, const
   if (!input.verdict->anomalies.empty()) {
     const std::string steps = reports::prefix_lines(history, input.verdict->anomalies.front());
     if (!steps.empty()) message += "\nThe longest legal order, with the state after each step:\n" + steps;
+    message += overlapping_calls(history, input.verdict->anomalies.front());
   }
   return {.passed = false, .message = std::move(message)};
 }

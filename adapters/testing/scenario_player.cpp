@@ -65,8 +65,7 @@ bool ScenarioPlayer::meet() {
 
 void ScenarioPlayer::follow(unsigned thread) {
   while (meet()) {
-    Seat& seat = seats_[(thread + leaders_seat_) % seats_.size()];
-    perform(seat, seat.steps);
+    race((thread + leaders_seat_) % seats_.size());
     if (!meet()) return;
   }
 }
@@ -105,14 +104,26 @@ std::optional<History> ScenarioPlayer::play(unsigned length) {
   // The new object is in this core's cache, which narrows the races of this thread's calls. So the threads swap seats.
   leaders_seat_ = rng_.below(seats_.size());
   Seat& own = seats_[leaders_seat_];
+  // A stalled thread keeps its core, so the others need theirs.
+  const bool may_stall =
+      stall_.is_possible() && seats_.size() > 1 && (cores_.empty() || seats_.size() <= cores_.size());
+  stalled_seat_ = may_stall && rng_.chance(0.5) ? std::optional(rng_.below(seats_.size())) : std::nullopt;
+  if (stalled_seat_) stall_.prepare(static_cast<unsigned>(seats_.size() - 1), rng_);
   perform(own, before);
   if (!meet()) return std::nullopt;
-  perform(own, own.steps);
+  race(leaders_seat_);
   if (!meet()) return std::nullopt;
   perform(own, after);
   if (is_stopped_) return std::nullopt;
   object_.reset();
   return recorder_->history();
+}
+
+void ScenarioPlayer::race(std::size_t seat) {
+  const auto calls = [this, seat] { perform(seats_[seat], seats_[seat].steps); };
+  if (!stalled_seat_) return calls();
+  if (seat == *stalled_seat_) return stall_.suffer(is_stopped_, calls);
+  stall_.outrun(seat == (*stalled_seat_ + 1) % seats_.size(), is_stopped_, calls);
 }
 
 void ScenarioPlayer::perform(Seat& seat, const std::vector<Step>& steps) {

@@ -13,6 +13,8 @@
 #include <faultline/rng.hpp>
 #include <faultline/stress.hpp>
 
+#include "stall.hpp"
+
 namespace faultline::detail {
 
 // The cores on which this thread may run, beginning with its present one. Empty if the system does not say.
@@ -51,6 +53,8 @@ class ScenarioPlayer {
 
   std::vector<Step> sample_steps(const std::vector<std::size_t>& operations, std::uint64_t count);
   void perform(Seat& seat, const std::vector<Step>& steps);
+  // The part of a scenario that the threads play at the same time.
+  void race(std::size_t seat);
   void note_exception(const std::string& thrower);
   // Waits for all threads. False after stop().
   bool meet();
@@ -58,7 +62,9 @@ class ScenarioPlayer {
   const StressSubject& subject_;
   const std::vector<int> cores_;
   std::vector<Seat> seats_;
-  std::size_t leaders_seat_ = 0;  // in this scenario; the other threads follow in turn
+  std::size_t leaders_seat_ = 0;             // in this scenario; the other threads follow in turn
+  std::optional<std::size_t> stalled_seat_;  // in this scenario
+  Stall stall_;
   std::vector<std::size_t> all_operations_;
   Rng rng_{1};
   std::uint64_t values_ = 0;  // of this scenario; 0: each is new

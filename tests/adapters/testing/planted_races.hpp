@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string_view>
+#include <thread>
 
 #include <faultline/stress.hpp>
 
@@ -92,6 +93,29 @@ AssertionOutcome ring(const StressOptions& options) {
   return run_stress_test("fifo-queue", [] { return Ring(); }, {{"push", push, 0}, {"pop", pop, 1}}, options);
 }
 
+// A queue for one consumer. The race: while a push has claimed its slot but not filled it, pop says that there is
+// nothing, although later pushes have returned.
+template <bool has_race>
+AssertionOutcome slots(const StressOptions& options) {
+  struct Slots {
+    std::array<std::atomic<int>, 64> items{};
+    alignas(64) std::atomic<std::size_t> claimed{0};
+    alignas(64) std::size_t taken = 0;
+  };
+  const auto push = [](Slots& queue, int item) {
+    queue.items.at(queue.claimed++).store(item, std::memory_order_release);
+  };
+  const auto pop = [](Slots& queue) {
+    const std::atomic<int>& slot = queue.items.at(queue.taken);
+    if (queue.taken == queue.claimed) return std::optional<int>();
+    while (!has_race && slot == 0) std::this_thread::yield();
+    const int item = slot;
+    if (item != 0) ++queue.taken;
+    return item == 0 ? std::nullopt : std::optional(item);
+  };
+  return run_stress_test("fifo-queue", [] { return Slots(); }, {{"push", push}, {"pop", pop, 0}}, options);
+}
+
 // A stack of reused nodes. The race is ABA: its heads have no tags.
 template <bool has_race>
 class NodeStack {
@@ -154,6 +178,7 @@ inline constexpr std::array subjects{
     Subject{"a semaphore that tests and decrements", semaphore<true>, semaphore<false>},
     Subject{"a set that looks up and then adds", set<true>, set<false>},
     Subject{"a queue that publishes a slot early", ring<true>, ring<false>},
+    Subject{"a queue that is empty while a push is half done", slots<true>, slots<false>},
     Subject{"ABA in a stack", stack<true>, stack<false>},
 };
 

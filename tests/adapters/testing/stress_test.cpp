@@ -1,6 +1,7 @@
 // The stress test. A budget here is only the longest that a test waits for what it expects.
 #include <sched.h>
 
+#include <csignal>
 #include <future>
 #include <map>
 #include <set>
@@ -43,6 +44,26 @@ TEST_F(Stress, FindsEachRaceOfTwoCallsWithAShortScenario) {
     EXPECT_PRED_FORMAT2(IsSubstring, "Not linearizable", outcome.message) << subject.name;
     EXPECT_LT(std::ranges::count(outcome.message, '\n'), 30) << outcome.message;
   }
+}
+
+TEST_F(Stress, FindsARaceThatNeedsAThreadToStandStillAndNamesItsCall) {
+  const auto outcome =
+      repeated_until(planted::slots<true>, [](const auto& one) { return !one.passed && has_overlapped(one); });
+  EXPECT_PRED_FORMAT2(IsSubstring, "Not linearizable", outcome.message);
+  const std::size_t raced = outcome.message.find("may have raced");
+  ASSERT_NE(raced, std::string::npos) << outcome.message;
+  EXPECT_PRED_FORMAT2(IsSubstring, "push", outcome.message.substr(raced));
+}
+
+TEST_F(Stress, LeavesTheSignalOfItsStallsAsItFoundIt) {
+  static std::atomic<int> received;
+  void (*const own_handler)(int) = [](int) { ++received; };
+  for (const auto handler : {own_handler, SIG_DFL}) {
+    std::signal(SIGURG, handler);
+    EXPECT_TRUE(repeated_until(planted::counter<false>, has_overlapped).passed);
+    EXPECT_EQ(std::signal(SIGURG, SIG_DFL), handler);
+  }
+  EXPECT_EQ(received, 0);
 }
 
 TEST_F(Stress, PassesTheCorrectObjects) {
