@@ -16,6 +16,7 @@
 #include "input_error.hpp"
 #include "models/concrete.hpp"
 #include "models/custom.hpp"
+#include "models/words.hpp"
 
 namespace faultline {
 
@@ -79,11 +80,6 @@ std::string many(std::size_t count, std::string_view f) {
   return fmt::format("{} {}{} {}", count, escape_controls(f), ending, count == 1 ? "was" : "were");
 }
 
-const Value& no_elements() {
-  static const Value empty = Value::list(std::vector<Value>());
-  return empty;
-}
-
 const Value& null_value() {
   static const Value null;
   return null;
@@ -104,6 +100,7 @@ Result<Preparation> Preparation::make(const History& history, const ModelRules& 
     return made;
   }
   if (rules.catalogued && rules.model == Set::name) made.set_answers_ = SetAnswers(history);
+  if (rules.catalogued && rules.model == Kv::name) made.deleted_ = deleted_text(history);
   made.fetches_ = rules.model == counter_with_total_model && options.returns == Returns::previous;
   made.sort_by_key(budget);
   if (auto judged = made.judge_all(budget); !judged) return judged.error();
@@ -213,10 +210,8 @@ Preparation::Meaning Preparation::meaning_of(OperationIndex o, const FunctionSpe
   const bool only_asked = spec.argument == Argument::asked || judges_answer(spec);
   if (spec.argument != Argument::nothing) meaning.input = asked.is_null() && !only_asked ? &answer : &asked;
   if (spec.returns && outcome == Outcome::ok) meaning.output = &answer;
-  // A set whose key is gone reads as nil, and has no elements.
-  if (spec.output == Shape::elements && meaning.output != nullptr && answer.is_null() &&
-      options_->nil_read == NilRead::value)
-    meaning.output = &no_elements();
+  if (meaning.output != nullptr && answer.is_null() && options_->nil_read == NilRead::value)
+    meaning.output = &models::result_if_missing(spec);
   return meaning;
 }
 
@@ -345,16 +340,15 @@ Call Preparation::call_of(OperationIndex o, const Meaning& meaning, const Functi
   if (!spec.alias_of.empty()) call.f = spec.alias_of;
   if (fetches_ && !spec.reads) call.f = call.f == "dec" || call.f == "fetch_sub" ? "fetch_sub" : "fetch_add";
   if (set_answers_.exist() && !spec.returns) call.output = set_answers_.of(o);
-  const bool usual =
-      spec.sense == Sense::plain && spec.answer != Answer::room && !judges_answer(spec) && !mortal_ && !by_keys(spec);
+  const bool usual = spec.sense == Sense::plain && spec.answer != Answer::room && !judges_answer(spec) &&
+                     is_mortal_.empty() && !by_keys(spec);
   return usual ? call : spelled_out(std::move(call), o, spec);
 }
 
 // Other words for what the model does anyway (Sense), and what an answer adds.
 Call Preparation::spelled_out(Call call, OperationIndex o, const FunctionSpec& spec) const {
-  const bool texts = rules_->model == Kv::name;
-  const Value nothing = texts ? Value::string("") : Value();
-  const std::string_view write = texts ? "put" : "write";
+  const Value& nothing = deleted_;
+  const std::string_view write = rules_->model == Kv::name ? "put" : "write";
   const auto replacing = [&](const Value& from, const Value& to) {
     call.f = "cas";
     call.input = Value::list({from, to});
@@ -390,7 +384,8 @@ Call Preparation::spelled_out(Call call, OperationIndex o, const FunctionSpec& s
       if (options_->nil_read == NilRead::unknown && by_keys(spec)) call.output = without_nil_reads(call.output);
       break;
   }
-  return mortal_ ? with_lifetimes(std::move(call), o) : call;
+  const bool is_mortal = !is_mortal_.empty() && is_mortal_[history_->operation_key_id(o)];
+  return is_mortal ? with_lifetimes(std::move(call), o) : call;
 }
 
 // --- keys that end -----------------------------------------------------------------------------------------
@@ -400,8 +395,12 @@ Result<void> Preparation::look_for_lifetimes() {
   if (rules_->model != Kv::name || !rules_->catalogued) return {};
   const auto ttl = [&](OperationIndex o) -> const Value& { return history_->operation_extra(o, "ttl"); };
   const auto count = static_cast<OperationIndex>(history_->operation_count());
-  for (OperationIndex o = 0; o < count && !mortal_; ++o) mortal_ = !ttl(o).is_null();
-  if (!mortal_) return {};
+  for (OperationIndex o = 0; o < count; ++o) {
+    if (ttl(o).is_null()) continue;
+    is_mortal_.resize(history_->keys().size());
+    is_mortal_[history_->operation_key_id(o)] = true;
+  }
+  if (is_mortal_.empty()) return {};
   for (OperationIndex o = 0; o < count; ++o) {
     const EventIndex invoked = history_->invoked(o), completed = history_->completed(o);
     const auto wrong = [&](std::string_view what) { return input_error(*history_, invoked, std::string(what)); };
@@ -419,22 +418,14 @@ Result<void> Preparation::look_for_lifetimes() {
   return {};
 }
 
-// The store (plain.hpp) is told until when a value lives at least, and by when an answer was there.
 Call Preparation::with_lifetimes(Call call, OperationIndex o) const {
-  const EventIndex completed = history_->completed(o);
-  const Instant seen = call.result_known ? history_->time(completed) : Instant::max();
-  const auto written = [&](const Value& value) {
-    const Value& ttl = history_->operation_extra(o, "ttl");
-    if (ttl.is_null()) return value;
+  Timing timing{.invoked = history_->time(history_->invoked(o))};
+  if (call.result_known) timing.returned = history_->time(history_->completed(o));
+  if (const Value& ttl = history_->operation_extra(o, "ttl"); !ttl.is_null()) {
     const Duration lives = lifetime_in(ttl).value();
-    return until(history_->time(history_->invoked(o)) + lives - lives / 50, value);  // clocks run apart
-  };
-  if (call.f == "put") call.input = written(call.input);
-  if (call.f == "cas") {
-    call.input = Value::list({by(seen, call.input.as_list()[0]), written(call.input.as_list()[1])});
+    timing.expires = timing.invoked + lives - lives / 50;  // clocks run apart
   }
-  if (call.f == "get" && call.result_known && call.output.is_null()) call.output = by(seen, call.output);
-  return call;
+  return with_timing(std::move(call), timing);
 }
 
 std::optional<Item> Preparation::item(OperationIndex o) const {

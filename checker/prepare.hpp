@@ -124,8 +124,9 @@ class Preparation {
   std::vector<Answers> answers_;  // by FunctionId
   SetAnswers set_answers_;
   bool has_answered_deletes_ = false;
-  bool fetches_ = false;  // a counter's changes return the total before them
-  bool mortal_ = false;   // some keys were put with a time to live
+  bool fetches_ = false;         // a counter's changes return the total before them
+  std::vector<bool> is_mortal_;  // by key id: it was put with a time to live; empty if no key was
+  Value deleted_;                // what a delete writes
   std::vector<std::string> ignored_, unchecked_;
   std::string unfinished_;
 };

@@ -10,9 +10,9 @@ namespace faultline {
 namespace {
 
 constexpr std::array total_functions{
-    FunctionSpec{"add", Argument::asked, Shape::integer, true, Shape::integer},
-    FunctionSpec{"inc", Argument::asked, Shape::optional_integer, true, Shape::integer},
-    FunctionSpec{"dec", Argument::asked, Shape::optional_integer, true, Shape::integer},
+    FunctionSpec{"add", Argument::asked, Shape::integer, true, Shape::optional_integer},
+    FunctionSpec{"inc", Argument::asked, Shape::optional_integer, true, Shape::optional_integer},
+    FunctionSpec{"dec", Argument::asked, Shape::optional_integer, true, Shape::optional_integer},
     FunctionSpec{"fetch_add", Argument::asked, Shape::optional_integer, true, Shape::integer},
     FunctionSpec{"fetch_sub", Argument::asked, Shape::optional_integer, true, Shape::integer},
     models::reading("read", Shape::integer)};
@@ -32,6 +32,9 @@ std::int64_t right_result(std::int64_t total, const Call& call) {
   return call.f.starts_with("fetch_") ? total : total_after(total, call);
 }
 
+// An add, inc or dec may return nothing.
+bool has_total(const Call& call) { return call.result_known && !call.output.is_null(); }
+
 struct CounterWithTotal {
   using State = std::int64_t;
   std::int64_t initial = 0;
@@ -39,7 +42,7 @@ struct CounterWithTotal {
   static std::span<const FunctionSpec> functions() { return total_functions; }
   [[nodiscard]] State init() const { return initial; }
   [[nodiscard]] std::optional<State> step(State total, const Call& call) const {
-    if (call.result_known && call.output.as_integer() != right_result(total, call)) return std::nullopt;
+    if (has_total(call) && call.output.as_integer() != right_result(total, call)) return std::nullopt;
     return total_after(total, call);
   }
   [[nodiscard]] bool equal(State a, State b) const { return a == b; }
@@ -69,7 +72,7 @@ HasPassed total_has_passed() {
   return [](const PlainModel::State& state, const Call& call) {
     constexpr std::int64_t may_wrap_from = std::int64_t{1} << 62;
     const std::int64_t total = *static_cast<const std::int64_t*>(state.get());
-    return call.result_known && total < may_wrap_from && right_result(total, call) > call.output.as_integer();
+    return has_total(call) && total < may_wrap_from && right_result(total, call) > call.output.as_integer();
   };
 }
 

@@ -7,6 +7,8 @@
 #include <faultline/client_names.hpp>
 #include <faultline/text.hpp>
 
+#include "models/plain.hpp"
+
 namespace faultline {
 
 namespace {
@@ -32,7 +34,7 @@ std::string phrase_of(const History& history, EventIndex invoked, const Call& ca
   const std::string& f = history.functions()[history.function(invoked)];
   const Value& asked = history.value(invoked);
   const bool only_answered = asked.is_null() && call.result_known && call.input == call.output;
-  if (f == call.f && !only_answered) return phrase(call);
+  if (f == call.f && !only_answered && !is_timed(call)) return phrase(call);
   return phrase({.f = f, .input = asked, .output = {}, .result_known = false});
 }
 

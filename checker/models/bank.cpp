@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "plain.hpp"
 #include "words.hpp"
@@ -203,7 +204,15 @@ struct BankTotal {
 
   Value initial;
   Overdraft overdraft;
+  std::set<std::string> accounts = {};  // empty if they are not known
 
+  [[nodiscard]] std::optional<std::string> unknown_account(const Value& read) const {
+    if (accounts.empty()) return std::nullopt;
+    for (const auto& [account, balance] : balances_of(read)) {
+      if (!accounts.contains(account)) return account;
+    }
+    return std::nullopt;
+  }
   [[nodiscard]] bool has_debt(const Value& read) const {
     return overdraft == Overdraft::forbidden &&
            std::ranges::any_of(balances_of(read), [](const auto& account) { return account.second < 0; });
@@ -213,7 +222,7 @@ struct BankTotal {
   [[nodiscard]] State init() const { return initial.is_null() ? State() : total_of(initial); }
   [[nodiscard]] std::optional<State> step(const State& state, const Call& call) const {
     if (call.f == "transfer" || !call.result_known) return std::make_optional(state);
-    if (has_nil_balance(call.output)) return std::nullopt;
+    if (has_nil_balance(call.output) || unknown_account(call.output)) return std::nullopt;
     const State total = total_of(call.output);
     return has_debt(call.output) || (state && state != total) ? std::nullopt : std::make_optional(total);
   }
@@ -230,6 +239,11 @@ struct BankTotal {
   [[nodiscard]] std::string explain(const State& state, const Call& call) const {
     if (step(state, call)) return {};
     if (has_nil_balance(call.output)) return nil_balance_text(call.output);
+    if (const auto account = unknown_account(call.output)) {
+      return fmt::format(
+          "returned {}, with money in the account {}, which neither the initial balances nor a transfer name.",
+          shown(call.output), escape_controls(clip(*account, 60)));
+    }
     if (has_debt(call.output)) return fmt::format("returned {}, in which an account is overdrawn.", shown(call.output));
     return fmt::format("returned {}, a total of {} instead of {}", shown(call.output),
                        total_text(total_of(call.output)), total_text(*state));
@@ -240,6 +254,23 @@ struct BankTotal {
 
 PlainModel make_bank_total(const Value& initial, Overdraft overdraft) {
   return plain(overdraft == Overdraft::allowed ? "bank-total-overdraft" : "bank-total", BankTotal{initial, overdraft});
+}
+
+PlainModel make_bank_total(const Value& balances, Overdraft overdraft, const History& history) {
+  BankTotal bank{balances, overdraft};
+  if (balances.is_map()) {
+    for (const auto& [account, balance] : balances.as_map()) bank.accounts.insert(name_of_key(account));
+  } else {
+    for (std::size_t i = 0; i < balances.as_list().size(); ++i) bank.accounts.insert(std::to_string(i));
+  }
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    const Value& asked = history.value(history.invoked(o));
+    const Value& argument =
+        asked.is_null() && history.completed(o) != none ? history.value(history.completed(o)) : asked;
+    if (!fits(Shape::transfer, argument)) continue;
+    for (const std::string_view end : {"from", "to"}) bank.accounts.insert(name_of_key(field(argument, end)));
+  }
+  return plain(make_bank_total(balances, overdraft).name, std::move(bank));
 }
 
 PlainModel make_bank(const Value& initial, Overdraft overdraft) {

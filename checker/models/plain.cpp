@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "kv_register.hpp"
 #include "plain.hpp"
 #include "set_answers.hpp"
 
@@ -77,6 +78,12 @@ AnyModel holding_nil(M model) {
 
 template <class M>
 AnyModel fit(const M& model, const History& history, const CheckOptions& options) {
+  if constexpr (std::is_same_v<M, PlainModel>) {
+    if (model.name.starts_with("bank-total") && fits(Shape::balances, options.initial)) {
+      const Overdraft overdraft = model.name == "bank-total" ? Overdraft::forbidden : Overdraft::allowed;
+      return make_bank_total(options.initial, overdraft, history);
+    }
+  }
   if constexpr (std::is_same_v<M, Kv>) {
     const bool more = options.returns == Returns::previous || does(history, {"cas", "cad"}) || needs_store(history);
     if (more) return make_store(Value::string(model.initial));
@@ -97,6 +104,10 @@ AnyModel fit(const M& model, const History& history, const CheckOptions& options
 }  // namespace
 
 AnyModel fitted(const AnyModel& model, const History& history, const CheckOptions& options) {
+  if (const auto initial = kv_initial(model)) {
+    if (const EmptyTextUse use = use_of_empty_text(history); use != EmptyTextUse::missing)
+      return make_store(*initial, use);
+  }
   const auto* queue = std::get_if<PriorityQueue>(&model);
   if (queue != nullptr && options.least_first && !queue->least_first) {
     PriorityQueue turned = *queue;

@@ -31,6 +31,7 @@ struct PlainModel::Rules {
   [[nodiscard]] virtual std::span<const FunctionSpec> functions() const = 0;
   // Of a queue or stack: the same without a capacity.
   [[nodiscard]] virtual std::optional<AnyModel> unbounded() const { return std::nullopt; }
+  [[nodiscard]] virtual std::optional<Value> kv_initial() const { return std::nullopt; }  // see kv_register.hpp
   [[nodiscard]] virtual State init() const = 0;
   [[nodiscard]] virtual std::optional<State> step(const State& state, const Call& call) const = 0;
   [[nodiscard]] virtual bool equal(const State& a, const State& b) const = 0;
@@ -63,6 +64,10 @@ class PlainRules final : public PlainModel::Rules {
   [[nodiscard]] std::optional<AnyModel> unbounded() const override {
     if constexpr (is_container_model<M>) return model_;
     if constexpr (requires { model_.unbounded(); }) return model_.unbounded();
+    return std::nullopt;
+  }
+  [[nodiscard]] std::optional<Value> kv_initial() const override {
+    if constexpr (requires { model_.kv_initial(); }) return model_.kv_initial();
     return std::nullopt;
   }
   [[nodiscard]] State init() const override { return hold(model_.init()); }
@@ -105,11 +110,23 @@ PlainModel plain(std::string_view name, M model) {
   return {name, std::make_shared<const detail::PlainRules<M>>(std::move(model))};
 }
 
+// What "" means in the history of a kv.
+enum class EmptyTextUse : std::uint8_t {
+  missing,  // The same as nil: nobody stores it, or nothing in the history tells the two apart.
+  both,     // It is stored as a value. But no get returns nil, so it may also be the answer for a missing key.
+  value,
+};
+EmptyTextUse use_of_empty_text(const History& history);
+// What a delete puts in this history of a kv: "", or nil where that is a value.
+Value deleted_text(const History& history);
+
 // The kinds that are judged as plain models only; each REQUIRES an initial value that make_model has found to fit.
-PlainModel make_store(const Value& initial);  // kv of any values, with everything a kv can do
+PlainModel make_store(const Value& initial, EmptyTextUse empty_text = EmptyTextUse::missing);  // kv of any values
 enum class Overdraft : std::uint8_t { forbidden, allowed };
 PlainModel make_bank(const Value& initial, Overdraft overdraft = Overdraft::forbidden);
 PlainModel make_bank_total(const Value& initial, Overdraft overdraft = Overdraft::forbidden);
+// The same, but only the accounts of the initial balances and of the history's transfers may hold money.
+PlainModel make_bank_total(const Value& balances, Overdraft overdraft, const History& history);
 PlainModel make_consensus();
 PlainModel make_atomic_commit(std::int64_t participants);
 PlainModel make_multi_register(const Value& initial);
@@ -139,11 +156,15 @@ AnyModel fitted(const AnyModel& model, const History& history, const CheckOption
 // The same for a history that nobody knows yet.
 AnyModel fitted_to_any(const AnyModel& model);
 
-// Values of a store that mortal keys need, as calls carry them. Times are those of the history, in nanoseconds.
-//   written: #until [time value]   it may be gone from then on, and not before
-//   seen:    #by [time value]      the answer was there by then
-Value until(Instant time, const Value& value);
-Value by(Instant time, const Value& value);
+// The times of a call on a key that may expire, by the clock of the history.
+struct Timing {
+  Instant invoked;
+  Instant returned = Instant::max();
+  Instant expires = Instant::max();  // What it stores may be gone from then on, and not before.
+};
+// A model sees no times, so they travel in the input of a get, put or cas.
+Call with_timing(Call call, const Timing& timing);
+bool is_timed(const Call& call);
 
 // Whether register/compile.cpp can read what the operations of a register mean: there are reads, writes and cas alone, whose
 // answers are not judged.

@@ -35,6 +35,18 @@ inline std::span<const Value> elements_of(const Value& value) {
   return value.is_tagged() ? value.tagged_value().as_list() : value.as_list();
 }
 
+// A set, counter or bank whose key is missing reads as nil. This is what that stands for; nil for other functions.
+inline const Value& result_if_missing(const FunctionSpec& spec) {
+  static const Value nothing, zero(0), no_elements = Value::list(std::vector<Value>()), no_accounts = Value::map({});
+  if (!spec.reads) return nothing;
+  switch (spec.output) {
+    case Shape::elements: return no_elements;
+    case Shape::integer: return zero;
+    case Shape::balances: return no_accounts;
+    default: return nothing;
+  }
+}
+
 constexpr FunctionSpec reading(std::string_view f, Shape output) {
   return {.f = f, .returns = true, .output = output, .reads = true};
 }

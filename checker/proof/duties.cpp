@@ -7,6 +7,7 @@
 
 #include "digest.hpp"
 #include "models/plain.hpp"
+#include "models/words.hpp"
 
 namespace faultline {
 
@@ -29,7 +30,8 @@ std::optional<std::int64_t> lifetime(const Value& ttl) {
 Duties::Duties(const History& history, const Certificate& certificate, std::span<const FunctionSpec> functions)
     : history_(history),
       certificate_(certificate),
-      set_answers_(certificate.model == "set" ? SetAnswers(history) : SetAnswers()) {
+      set_answers_(certificate.model == "set" ? SetAnswers(history) : SetAnswers()),
+      deleted_(certificate.model == "kv" ? deleted_text(history) : Value()) {
   for (const std::string& f : history.functions()) specs_.push_back(find_function(functions, f));
   for (OperationIndex o = 0; certificate.model == "kv" && o < history.operation_count(); ++o) {
     mortal_ = mortal_ || !history.operation_extra(o, "ttl").is_null();
@@ -51,8 +53,8 @@ std::optional<std::string> Duties::objection() const {
     if (history_.outcome(o) != Outcome::ok) continue;
     if (was_denied(o)) return fmt::format("the {} answered that it was not done", name(o));
     const bool any_result = known->reads && answer(o).is_null() && certificate_.nil_read == NilRead::unknown;
-    const bool is_empty_set = known->output == Shape::elements && answer(o).is_null();
-    if (known->returns && !any_result && !is_empty_set && !fits(known->output, answer(o))) {
+    const bool is_missing = answer(o).is_null() && !models::result_if_missing(*known).is_null();
+    if (known->returns && !any_result && !is_missing && !fits(known->output, answer(o))) {
       return fmt::format("the {} has a result that {} never gives", name(o), certificate_.model);
     }
     const Value& asked = history_.value(history_.invoked(o));
@@ -146,7 +148,7 @@ Call Duties::meant(OperationIndex operation) const {
   const bool ok = history_.outcome(operation) == Outcome::ok;
   const bool tells = ok && !(answer(operation).is_null() && certificate_.nil_read == NilRead::unknown);
   const bool kv = certificate_.model == "kv";
-  const Value gone = kv ? Value("") : Value();
+  const Value& gone = deleted_;
   const std::string_view store = kv ? "put" : "write";
   Call call = recorded(operation);
   const auto exchange = [&](const Value& before, const Value& after) {
@@ -178,8 +180,8 @@ Call Duties::meant(OperationIndex operation) const {
     if (!call.output.is_integer()) call.output = {};
   } else if (set_answers_.exist() && !known.returns) {
     call.output = set_answers_.of(operation);
-  } else if (known.output == Shape::elements && tells && call.output.is_null()) {
-    call.output = Value::list(std::vector<Value>());
+  } else if (known.reads && tells && call.output.is_null()) {
+    call.output = models::result_if_missing(known);
   } else if (tells_full(operation)) {
     call.failed = true;
   } else if (certificate_.nil_read == NilRead::unknown &&
@@ -189,24 +191,12 @@ Call Duties::meant(OperationIndex operation) const {
   return mortal_ ? timed(std::move(call), operation) : call;
 }
 
-// What the store of plain.hpp must know of time: until when a value lives for certain, by when an answer was there.
 Call Duties::timed(Call call, OperationIndex operation) const {
-  const EventIndex completed = history_.completed(operation);
-  const Instant answered = call.result_known ? history_.time(completed) : Instant::max();
-  const auto lasting = [&](const Value& value) {
-    const auto lives = lifetime(history_.operation_extra(operation, "ttl"));
-    if (!lives) return value;
-    return until(history_.time(history_.invoked(operation)) + Duration(*lives - *lives / 50), value);
-  };
-  if (call.f == "put") {
-    call.input = lasting(call.input);
-  } else if (call.f == "cas") {
-    const auto pair = call.input.as_list();
-    call.input = Value::list({by(answered, pair[0]), lasting(pair[1])});
-  } else if (call.result_known && call.output.is_null()) {
-    call.output = by(answered, call.output);
-  }
-  return call;
+  const Instant invoked = history_.time(history_.invoked(operation));
+  const Instant returned = call.result_known ? history_.time(history_.completed(operation)) : Instant::max();
+  const auto lives = lifetime(history_.operation_extra(operation, "ttl"));
+  const Instant expires = lives ? invoked + Duration(*lives - *lives / 50) : Instant::max();
+  return with_timing(std::move(call), {.invoked = invoked, .returned = returned, .expires = expires});
 }
 
 bool Duties::observed_failure(OperationIndex operation) const {

@@ -9,7 +9,7 @@
 // nothing. Otherwise that value is an answer: no duty, unless the certificate says that answers hold the value before
 // (`returns`), or how much a queue holds (`capacity`), or it says whether a delete or a change of a set found
 // something to do. A nil read constrains nothing (`may`) if the certificate says that
-// nil stands for any result. Otherwise the nil of a set is the empty set.
+// nil stands for any result. Otherwise the nil of a set, counter or bank says that it holds nothing.
 #pragma once
 
 #include <optional>
@@ -63,6 +63,7 @@ class Duties {
   const History& history_;
   const Certificate& certificate_;
   const SetAnswers set_answers_;
+  const Value deleted_;                     // what a delete writes
   std::vector<const FunctionSpec*> specs_;  // by function id
   bool mortal_ = false;                     // some keys of a kv have a time to live
 };

@@ -55,7 +55,8 @@ Result<JudgedModel> judged_model(const Certificate& certificate, const History& 
       certificate.model,
       {.initial = certificate.initial, .least_first = certificate.least_first, .capacity = certificate.capacity});
   if (!named) return named.error();
-  return judged(fitted(named.value(), history, {.returns = certificate.returns}), certificate.initial, history);
+  return judged(fitted(named.value(), history, {.initial = certificate.initial, .returns = certificate.returns}),
+                certificate.initial, history);
 }
 
 JudgedModel judged_model(const GivenModel& given, const History& history) {

@@ -23,6 +23,7 @@
 #include "judged_model.hpp"
 #include "models/custom.hpp"
 #include "models/delete_answers.hpp"
+#include "models/kv_register.hpp"
 #include "models/set_answers.hpp"
 #include "models/words.hpp"
 #include "mvcc/old_certificates.hpp"
@@ -487,6 +488,31 @@ bool has_outcome(const Result<Verification>& result, Verification::Outcome outco
   return result && result.value().outcome == outcome;
 }
 
+// Verifies a new order instead of the claim's own. Nullopt if there is none.
+std::optional<Result<Verification>> verify_new_order(const History& history, const Certificate& claim,
+                                                     const VerifyOptions& options) {
+  const auto renewed = check(history, claim.model,
+                             {.initial = claim.initial,
+                              .failed_cas = claim.failed_cas,
+                              .nil_read = claim.nil_read,
+                              .cancelled = options.stop,
+                              .certify = true,
+                              .explain = false,
+                              .returns = claim.returns});
+  if (!renewed || renewed.value().kind != VerdictKind::valid) return std::nullopt;
+  return verify_orders(history, claim, options, nullptr, &renewed.value().by_key);
+}
+
+// The orders of a stored certificate may put a call after an expiry that it cannot have seen, or take "" for a missing
+// key, as earlier versions did. Its verdict is confirmed if it also holds by today's rules.
+std::optional<Result<Verification>> verify_without_orders(const History& history, Certificate claim,
+                                                          const VerifyOptions& options) {
+  if (claim.kind == VerdictKind::valid) return verify_new_order(history, claim, options);
+  for (KeyProof& proof : claim.keys) proof.order.clear();
+  std::erase_if(claim.keys, [](const KeyProof& proof) { return proof.kind != VerdictKind::invalid; });
+  return verify_orders(history, claim, options, nullptr);
+}
+
 // The order of a stored certificate may ignore what add, remove and delete answered, as earlier versions did. Such a
 // certificate is confirmed if a new order that respects the answers is found, and verified. A core holds anyway.
 Result<Verification> verify_with_answers(const History& history, const Certificate& claim,
@@ -505,15 +531,7 @@ Result<Verification> verify_with_answers(const History& history, const Certifica
   auto without_answers = verify_orders(unanswered, claim, options, nullptr);
   if (!has_outcome(without_answers, Verification::Outcome::confirmed)) return result;
   if (claim.kind == VerdictKind::invalid) return without_answers;
-  const auto renewed = check(history, claim.model,
-                             {.initial = claim.initial,
-                              .failed_cas = claim.failed_cas,
-                              .nil_read = claim.nil_read,
-                              .cancelled = options.stop,
-                              .certify = true,
-                              .explain = false});
-  if (!renewed || renewed.value().kind != VerdictKind::valid) return result;
-  return verify_orders(history, claim, options, nullptr, &renewed.value().by_key);
+  return verify_new_order(history, claim, options).value_or(result);
 }
 
 Result<Verification> verify_certificate(const History& history, const Certificate& certificate,
@@ -540,9 +558,13 @@ Result<Verification> verify_certificate(const History& history, const Certificat
     return txn::verifier::verify(history, *certificate.isolation, certificate.kind, certificate.initial, /*all=*/true,
                                  options);
   const bool has_deletes = given == nullptr && std::ranges::count(history.functions(), "delete") > 0;
-  if (has_deletes || (certificate.model == Set::name && has_set_answers(history)))
-    return verify_with_answers(history, certificate, options);
-  return verify_orders(history, certificate, options, given);
+  const bool has_answers = has_deletes || (certificate.model == Set::name && has_set_answers(history));
+  auto verified = has_answers ? verify_with_answers(history, certificate, options)
+                              : verify_orders(history, certificate, options, given);
+  const bool is_rejected_kv =
+      given == nullptr && certificate.model == Kv::name && has_outcome(verified, Verification::Outcome::rejected);
+  if (!is_rejected_kv || is_plain_kv(history)) return verified;
+  return verify_without_orders(history, certificate, options).value_or(verified);
 }
 
 Result<Verification> verify_verdict(const History& history, const Verdict& verdict, const CheckOptions& reached_with,

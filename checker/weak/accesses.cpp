@@ -11,14 +11,23 @@
 #include <faultline/text.hpp>
 
 #include "input_error.hpp"
+#include "models/plain.hpp"
 
 namespace faultline::weak {
 namespace {
 
+// A kv in which "" is a value like any other, and nothing is appended.
+bool is_register_of_texts(const History& history) {
+  return std::ranges::count(history.functions(), "append") == 0 && use_of_empty_text(history) == EmptyTextUse::value;
+}
+
 class AccessReader {
  public:
   AccessReader(const History& history, std::string_view model, const CheckOptions& options)
-      : history_(history), is_kv_(model == "kv"), options_(options), read_{&history} {}
+      : history_(history),
+        is_kv_(model == "kv" && !is_register_of_texts(history)),
+        options_(options),
+        read_{&history} {}
 
   // Whether the text that a cas of unknown outcome expects is taken to have existed.
   enum class Expected : std::uint8_t { if_proven, always };

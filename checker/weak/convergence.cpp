@@ -66,7 +66,8 @@ class ObjectCheck {
     }
     for (const Updates::Update& update : object_.updates) {
       Element& its = element(update.value);
-      (update.removes ? its.has_remove : its.has_add) = true;
+      its.has_remove |= update.removes;
+      its.has_add |= !update.removes && !update.is_undone;
       its.is_indeterminate |= !update.is_ok;
       if (update.is_ok) (update.removes ? its.acknowledged_remove : its.acknowledged_add) = update.operation;
       if (!update.removes && !its.added) its.added = history_.invoked(update.operation);

@@ -29,8 +29,10 @@ class ObjectFacts {
     }
     if (updates.ends_with_last_read && !object.final_reads.empty())
       require_what_was_known(object.final_reads[0].operation);
-    for (const Updates::Update& update : updates.kind == Updates::set ? object.updates : std::vector<Updates::Update>())
-      (update.removes ? required_ : forbidden_).erase(update.value);
+    for (const Updates::Update& update :
+         updates.kind == Updates::set ? object.updates : std::vector<Updates::Update>()) {
+      if (!update.is_undone) (update.removes ? required_ : forbidden_).erase(update.value);
+    }
   }
 
   // Nullopt if it was stopped.

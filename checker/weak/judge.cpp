@@ -8,6 +8,7 @@
 #include <faultline/tested.hpp>
 #include <faultline/text.hpp>
 
+#include "history/recording/inferences.hpp"
 #include "log.hpp"
 #include "updates.hpp"
 #include "weak.hpp"
@@ -253,6 +254,7 @@ std::vector<std::string> weaker_levels(const History& history, std::string_view 
   std::optional<weak::Accesses> accesses;
   for (const std::string level : {"sequential", "causal", "session", "regular", "eventual"}) {
     if ((!holding.empty() && level != "regular") || stop()) continue;
+    if (lacks_invocations(history) && (level == "regular" || level == "eventual")) continue;  // They need real time.
     meaning.consistency = level;
     // Only the level `eventual` reads the history in a way of its own.
     if (!accesses || level == "eventual") {

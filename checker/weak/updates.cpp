@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <map>
 #include <numeric>
+#include <set>
 
 #include <faultline/consistency.hpp>
 #include <faultline/text.hpp>
@@ -31,6 +32,7 @@ class UpdateReader {
       for (const OperationIndex o : operations) {
         if (auto added = add(object, history_.operation(o)); !added) return added.error();
       }
+      if (read_.kind == Updates::set) mark_undone_adds(object);
       std::ranges::sort(object.reads, {}, [&](OperationIndex o) { return history_.completed(o); });
       read_.kind == Updates::queue ? find_drain(object) : find_final_reads(object);
       if (read_.kind == Updates::counter) object.unit = unit_of(object);
@@ -82,6 +84,33 @@ class UpdateReader {
     return {};
   }
 
+  // Sets differ in whether an add or a concurrent remove wins. But in all of them a remove wins over an add that it has
+  // seen: one that its client made, or had read, on the same node. REQUIRES: the reads are in the order of invocation.
+  void mark_undone_adds(Updates::Object& object) const {
+    if (std::ranges::none_of(object.updates, &Updates::Update::removes) || !read_.initial.is_null()) return;
+    std::map<Value, Updates::Update*> only_add;  // null if there are several
+    for (Updates::Update& update : object.updates) {
+      if (!update.removes && !only_add.try_emplace(update.value, &update).second) only_add[update.value] = nullptr;
+    }
+    std::map<std::pair<Process, Value>, std::set<Value>> seen;  // by client and node
+    const auto seen_by = [&](OperationIndex o) -> std::set<Value>& {
+      return seen[{history_.process(history_.invoked(o)), history_.operation_extra(o, "node")}];
+    };
+    auto read = object.reads.begin();
+    for (const Updates::Update& update : object.updates) {
+      for (; read != object.reads.end() && *read < update.operation; ++read) {
+        const auto elements = Updates::elements(read_.result(*read));
+        seen_by(*read).insert(elements.begin(), elements.end());
+      }
+      if (!update.is_ok) continue;
+      if (!update.removes) {
+        seen_by(update.operation).insert(update.value);
+      } else if (Updates::Update* add = only_add[update.value]; add != nullptr && add->is_ok) {
+        add->is_undone |= seen_by(update.operation).contains(update.value);
+      }
+    }
+  }
+
   // Jepsen records a dequeue from an empty queue as a failure.
   [[nodiscard]] bool found_empty(const Operation& dequeue) const {
     const auto says_so = [](const Value& word) {
@@ -102,7 +131,7 @@ class UpdateReader {
     looks_.push_back(read.index);
     if (is_unknown(read.index)) return {};
     const Shape shape = read_.kind == Updates::set ? Shape::elements : Shape::integer;
-    if (!fits(shape, read.output) && !(read.output.is_null() && read_.kind == Updates::set))
+    if (!fits(shape, read.output) && !read.output.is_null())
       return input_error(history_, read.completed,
                          fmt::format("read returns {}, found {}", to_string(shape), clip(read.output.to_string(), 60)));
     object.reads.push_back(read.index);
@@ -110,7 +139,7 @@ class UpdateReader {
   }
 
   [[nodiscard]] bool is_unknown(OperationIndex read) const {
-    return options_.nil_read == NilRead::unknown && read_.result(read).is_null();
+    return options_.nil_read == NilRead::unknown && history_.value(history_.completed(read)).is_null();
   }
   [[nodiscard]] bool is_marked_final(OperationIndex read) const {
     return history_.operation_extra(read, "final?") == Value(true);

@@ -18,6 +18,7 @@ struct Updates {
     OperationIndex operation = none;
     Value value;  // an element, or a signed amount
     bool removes = false, is_ok = false;
+    bool is_undone = false;  // of the only add of an element: a client that had seen it has removed it
   };
   struct FinalRead {
     OperationIndex operation = none;
@@ -47,7 +48,12 @@ struct Updates {
   [[nodiscard]] std::string_view level() const;
   // Whether a pass would say anything about this key.
   [[nodiscard]] bool is_tested(const Object& object) const;
-  [[nodiscard]] const Value& result(OperationIndex read) const { return history->value(history->completed(read)); }
+  // A counter whose key is missing reads as nil, and is 0.
+  [[nodiscard]] const Value& result(OperationIndex read) const {
+    static const Value zero(0);
+    const Value& answer = history->value(history->completed(read));
+    return answer.is_null() && kind == counter ? zero : answer;
+  }
   // How far a counter was from its initial value; beyond every sum if that overflows.
   [[nodiscard]] std::int64_t count(OperationIndex read) const;
   // Of a list or a set; none of nil.

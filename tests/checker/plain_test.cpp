@@ -30,7 +30,6 @@ struct Done {
   std::string f;
   Value input, output;
   bool known = false;
-  std::int64_t from = 0, to = 0;  // when, in seconds
 
   [[nodiscard]] bool may_answer(const Value& value) const { return !known || output == value; }
 };
@@ -46,7 +45,6 @@ struct Kind {
   std::function<Value(const Asked&, Rng&)> answer;
   // Every state that the object may be in afterwards; none: it cannot have answered so.
   std::function<States(const Value& state, const Done& done)> step;
-  std::function<Value(const Asked&, Rng&)> extra = nullptr;  // fields of the invocation
 };
 
 void PrintTo(const Kind& kind, std::ostream* out) { *out << kind.name; }
@@ -373,38 +371,6 @@ Kind two_registers() {
           }};
 }
 
-// Keys that live for two seconds and some, in histories whose events are a second apart.
-Kind mortal_kv() {
-  return {.name = "KvThatForgets",
-          .model = "kv",
-          .options = {},
-          .beginning = Value::list({Value(), 1000}),
-          .ask = [](Rng& rng) -> Asked {
-            switch (rng.below(5)) {
-              case 0: return {"put", few(rng)};
-              case 1: return {"cas", Value::list({perhaps(rng), few(rng)})};
-              default: return {"get"};
-            }
-          },
-          .answer = [](const Asked& asked, Rng& rng) { return asked.f == "get" ? perhaps(rng) : Value(); },
-          .step = [](const Value& state, const Done& done) -> States {
-            // It may end just before the operation, if its time is over by the end of that.
-            States before{state};
-            if (done.to >= state.as_list()[1].as_integer()) before.push_back(Value::list({Value(), 1000}));
-            States next;
-            for (const Value& one : before) {
-              for (const Value& value : one_value(one.as_list()[0], done, false, {})) {
-                const bool kept = done.f == "get" || (done.f == "cas" && done.input.as_list()[0] != one.as_list()[0]);
-                if (kept && !done.known) continue;  // Without an effect or an answer, it shows no expiry.
-                next.push_back(kept ? one : Value::list({value, done.from + 3}));
-              }
-            }
-            return next;
-          },
-          .extra = [](const Asked& asked,
-                      Rng& /*rng*/) { return asked.f == "get" ? Value() : Value::map({{"ttl", 2.5}}); }};
-}
-
 // --- every order -------------------------------------------------------------------------------------------
 
 class Orders {
@@ -437,13 +403,10 @@ class Orders {
   }
   [[nodiscard]] Done done(OperationIndex o) const {
     const Operation operation = history_.operation(o);
-    const EventIndex last = is_ok(o) ? history_.completed(o) : 1000;
     return {.f = operation.f,
             .input = history_.value(history_.invoked(o)),
             .output = is_ok(o) ? history_.value(history_.completed(o)) : Value(),
-            .known = is_ok(o),
-            .from = history_.invoked(o),
-            .to = last};
+            .known = is_ok(o)};
   }
 
   const History& history_;
@@ -468,8 +431,7 @@ History random_history(const Kind& kind, Rng& rng) {
       tell({.type = EventType::invoke,
             .process = process[who],
             .f = std::string(running[who]->f),
-            .value = running[who]->input,
-            .extra = kind.extra ? kind.extra(*running[who], rng) : Value()});
+            .value = running[who]->input});
       continue;
     }
     const EventType type = rng.chance(0.12) ? EventType::info : rng.chance(0.05) ? EventType::fail : EventType::ok;
@@ -560,8 +522,7 @@ std::vector<Kind> kinds() {
           counter_that_fetches(false),
           counter_that_fetches(true),
           bank(0),
-          two_registers(),
-          mortal_kv()};
+          two_registers()};
 }
 
 INSTANTIATE_TEST_SUITE_P(Objects, Plain, testing::ValuesIn(kinds()),

@@ -241,8 +241,17 @@ TEST(Semantics, AValueOfTheWrongShapeIsAnErrorThatNamesLineAndShape) {
   EXPECT_EQ(error_of(h, "cas-register"), "line 4: cas wants a pair [from to], found 3");
   History counter;
   auto r = counter.invoke(0, "read");
-  counter.ok(r);
-  EXPECT_NE(error_of(counter, "counter").find("event 1: read returns an integer, found nil"), std::string::npos);
+  counter.ok(r, true);
+  EXPECT_NE(error_of(counter, "counter").find("event 1: read returns an integer, found true"), std::string::npos);
+}
+
+TEST(Semantics, ACounterThatReadsAsNilIsZero) {
+  History counter;
+  counter.ok(counter.invoke(0, "read"));
+  counter.ok(counter.invoke(0, "add", 1));
+  EXPECT_EQ(kind(counter, "counter"), VerdictKind::valid);
+  counter.ok(counter.invoke(0, "read"));
+  EXPECT_EQ(kind(counter, "counter"), VerdictKind::invalid);
   EXPECT_EQ(kind(counter, "counter", {.nil_read = NilRead::unknown}), VerdictKind::valid);
 }
 

@@ -9,6 +9,7 @@
 #include "engines.hpp"
 #include "explain/explain.hpp"
 #include "key_reads.hpp"
+#include "models/kv_register.hpp"
 #include "models/plain.hpp"
 #include "prepare.hpp"
 
@@ -68,14 +69,6 @@ void prefer_failed_writes(const History& history, std::span<const OperationIndex
   }
 }
 
-// A key with a time to live disappears without a write.
-bool has_expiring_keys(const History& history) {
-  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
-    if (!history.operation_extra(o, "ttl").is_null()) return true;
-  }
-  return false;
-}
-
 // The other wrong reads are relaxed, so that a counterexample has to be about this one.
 Focus focus_on(const ReadAnalysis& analysis, const WrongRead& wrong) {
   std::set<OperationIndex> others;
@@ -95,7 +88,7 @@ bool can_analyse_reads(const Verdict& verdict) {
 
 ReadAnalysis analyse_reads(const History& history, const Verdict& verdict, const CheckOptions& options) {
   const auto model = make_model(verdict.model, {.initial = options.initial});
-  if (!model || (verdict.model == "kv" && has_expiring_keys(history))) return {};
+  if (!model || (verdict.model == "kv" && !is_plain_kv(history))) return {};
   std::set<Value> invalid;
   for (const KeyVerdict& key : verdict.by_key) {
     if (key.kind == VerdictKind::invalid) invalid.insert(key.key);
