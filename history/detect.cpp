@@ -149,6 +149,8 @@ Result<Detected> detect_format(std::string_view head, std::string_view file, con
     return Detected{Format::jepsen_tsv, "the first line is process, type, f and value between tabs"};
   if (any_jepsen_line(head)) return Detected{Format::jepsen_log, "there are lines of the logger jepsen.util"};
   if (looks_like_log(start)) return Detected{Format::jepsen_log, "the first line is a log line"};
+  if (head.contains("jepsen.core") && head.contains("Running test"))
+    return Detected{Format::jepsen_log, "there are lines of the logger jepsen.core"};
   if (head.find('\0') == std::string_view::npos) {
     if (const auto header = find_header(head, given)) {
       if (header->is_missing) return Detected{Format::records, "it is a table without a header"};

@@ -275,6 +275,23 @@ bool holds_an_event(std::string_view line) {
   return std::ranges::any_of(types, [&](std::string_view type) { return line.find(type) != std::string_view::npos; });
 }
 
+// Jepsen prints these before and after the operations of each test.
+bool is_outside_a_test(std::string_view line) {
+  constexpr std::array<std::string_view, 6> marks{"Running test",          "Relative time begins now",
+                                                  "Run complete, writing", "Analysis invalid",
+                                                  "Everything looks good", "Test crashed"};
+  return std::ranges::any_of(marks, [&](std::string_view mark) { return line.contains(mark); });
+}
+
+// The store begins anew with each test, so a later one could hide what an earlier one lost.
+Complaint second_test(std::uint64_t boundary) {
+  return {
+      0, fmt::format("expected the log of one test, found an event of another test after line {}", boundary),
+      fmt::format("check the directory of each test, as in `faultline check store/NAME/2*`, or cut the log at line {} "
+                  "and check each part",
+                  boundary)};
+}
+
 }  // namespace
 
 // A date may come before the level, and so may whatever a CI server or docker compose puts before each line.
@@ -307,21 +324,27 @@ Result<void> read_jepsen_log(ChunkReader& input, Recorder& recorder) {
   LineReader lines(input);
   std::uint64_t others = 0;
   std::uint64_t remarks = 0;
+  bool has_events = false;
+  std::uint64_t end_of_test = 0;  // the line
   for (;;) {
     auto next = lines.next();
     if (!next) return next.error();
     const InputLine line = next.value();
     if (line.number == 0) break;
     const auto content = jepsen_log_content(without_return(line.text));
+    const bool is_event = content && starts_like_an_event(*content);
+    if (!is_event && end_of_test == 0 && has_events && is_outside_a_test(line.text)) end_of_test = line.number;
+    if (is_event && end_of_test != 0) return lines.error(second_test(end_of_test));
     if (!content && holds_an_event(line.text)) {
       recorder.remark("unread-events", fmt::format("lines that look like events, but are not those of Jepsen's logger, "
                                                    "first line {}",
                                                    line.number));
     } else if (!content) {
       ++others;
-    } else if (!starts_like_an_event(*content)) {
+    } else if (!is_event) {
       ++remarks;
     } else {
+      has_events = true;
       const auto start = static_cast<std::size_t>(content->data() - line.text.data());
       auto event = read_line(line, start, blanks, read_log_event, recorder);
       if (const auto* complaint = std::get_if<Complaint>(&event)) return lines.error(*complaint);

@@ -355,8 +355,10 @@ class LineParser {
       return raw.fields.is_map();
     }
     raw.has_f = seen_[static_cast<std::size_t>(Field::f)];
+    raw.unnamed = !seen_[static_cast<std::size_t>(Field::process)];
     for (const std::size_t needed : {std::size_t{2}, std::size_t{3}, std::size_t{4}}) {
       if (seen_[needed] || (static_cast<Field>(needed) == Field::f && may_lack_f(raw.event))) continue;
+      if (static_cast<Field>(needed) == Field::process && raw.event.type == EventType::info) continue;  // a note
       return refuse(raw.at, fmt::format("expected an event with the field \"{}\", found none", field_names[needed]),
                     remedy(extras)),
              false;

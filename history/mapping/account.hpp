@@ -33,8 +33,9 @@ struct Account {
   Counts absent_words;        // the statuses, errors and results that were read as a missing key
   // Reads whose status is false, where no entry says whether that is a failure or a missing key.
   std::uint64_t false_reads = 0;
-  Counts dropped_answers;  // that were understood, and that no model checks
-  Counts found_blanks;     // by flag: reads that found their key, and have no value
+  Counts dropped_answers;       // that were understood, and that no model checks
+  Counts found_blanks;          // by flag: reads that found their key, and have no value
+  bool fills_in_flags = false;  // see Layout
   StatedSuccesses successes;
   std::map<std::string, Role> implied;  // by path: nodes, versions and times to live that have no entry
 };

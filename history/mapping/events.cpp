@@ -53,6 +53,10 @@ std::optional<Complaint> map_type(Mapper& mapper, RawEvent& raw) {
 
 std::optional<Complaint> map_process(Mapper& mapper, RawEvent& raw) {
   const Value process = mapper.field(Role::process);
+  if (process.is_null() && raw.event.type == EventType::info) {
+    raw.unnamed = true;
+    return std::nullopt;
+  }
   if (process.is_null()) {
     // Only the reader of EDN allows events without a process, and marks them all as unnamed.
     raw.unnamed = raw.unnamed && !mapper.mapping().tells(Role::process);

@@ -15,6 +15,9 @@ namespace faultline::mapped {
 // word that stands there: a status such as false, a missing status, or a value of a flag that has no entry.
 inline constexpr std::string_view assumed_outcome = "file:assumed";
 
+// The name of an extra field on the completion of a delete whose status or flag says whether the key was there.
+inline constexpr std::string_view found_key = "file:found";
+
 // By path and operation: a status or flag with which such an operation said that it succeeded.
 using StatedSuccesses = std::map<std::string, std::map<std::string, Value, std::less<>>>;
 
@@ -23,6 +26,7 @@ struct Layout {
   bool is_mapped = false;  // Otherwise the file has events with the standard names.
   bool has_indices = false;
   bool results_are_outcomes = false;
+  bool fills_in_flags = false;      // Even writes have the flag that says whether a key was found.
   std::vector<std::string> unread;  // the paths that no entry takes in some line
   std::vector<Entry> implied;       // for the fields that are understood without an entry, such as the node
   StatedSuccesses successes;

@@ -213,8 +213,8 @@ std::variant<Content, Complaint> Mapper::content(LineKind kind) {
 
   apply_outcome(std::get<Stated>(stated), content);
   if (kind != LineKind::invocation) {
-    count_flags(content);
     auto& extras = kind == LineKind::record ? content.result_extras : content.extras;
+    if (const auto found = read_flags(std::get<Stated>(stated), content)) extras.emplace_back(found_key, *found);
     if (auto assumed = assumptions(std::get<Stated>(stated), content); !assumed.empty())
       extras.emplace_back(assumed_outcome, Value::map(std::move(assumed)));
     apply_absence(is_flagged(Role::absent), kind, content);
@@ -227,7 +227,7 @@ void Mapper::keep_unused(Content& content, LineKind kind) {
   const Entry* result = kind == LineKind::record ? mapping_.find(Role::result) : nullptr;
   for (auto& [path, value] : row_.unused()) {
     // A history that Faultline has written may have one from the reading of its source.
-    if (path == assumed_outcome) continue;
+    if (path == assumed_outcome || path == found_key) continue;
     const std::string name = extra_name(path);
     if (!is_listed(" ttl node final? continues client-number ", name)) account_.unused_fields.add(path);
     const std::string_view parent = std::string_view(path).substr(0, path.find('.') + 1);

@@ -92,7 +92,7 @@ class Mapper {
   std::variant<Stated, Complaint> read_outcome(Content& content, LineKind kind);
   Stated with_flags(const Stated& stated, bool has_unknown_error);
   void apply_outcome(const Stated& stated, Content& content);
-  void count_flags(const Content& content);
+  std::optional<bool> read_flags(const Stated& stated, const Content& content);
   std::vector<Value::Entry> assumptions(const Stated& stated, const Content& content);
   bool is_settled(const Entry& flag, const Value& word);
   void note_success(const std::string& path, const Value& word);

@@ -142,6 +142,9 @@ Mapper::Stated Mapper::with_flags(const Stated& stated, bool has_unknown_error) 
     return found != nullptr && !is_blank(*found) && *found != Value(false) && matches(entry->word, *found);
   };
   const bool has_answer = !is_unanswered || std::ranges::any_of(selected_->flags, is_explicit);
+  // A flag that was only guessed may be left at false by a call that failed for another reason.
+  if (flagged == Role::mismatch && stated.role == Role::fail && !mapping_.tells(Role::mismatch))
+    return Stated{Role::fail};
   if (flagged && flagged != Role::ok && has_answer) return Stated{flagged};
   if (stated.role) return stated;
   if (flagged == Role::ok && has_answer) return Stated{Role::ok};
@@ -175,7 +178,8 @@ void Mapper::apply_outcome(const Stated& stated, Content& content) {
       const bool is_done = may_find_nothing(f_) || f_ == "delete";
       content.outcome = is_done ? EventType::ok : EventType::fail;
       content.error = is_done ? Value() : *stated.word;
-      if (!may_find_nothing(f_)) account_.dropped_answers.add(fmt::format("{} answered {}", f_, word_of(*stated.word)));
+      if (!is_done && !is_listed(" cas cad remove ", f_))
+        account_.dropped_answers.add(fmt::format("{} answered {}", f_, word_of(*stated.word)));
       if (!is_done) break;
       content.value = content.result = {};
       account_.absent_words.add(word_of(*stated.word));
@@ -185,9 +189,11 @@ void Mapper::apply_outcome(const Stated& stated, Content& content) {
   }
 }
 
-// Of an operation that counts as a success: what its flags say beyond that.
-void Mapper::count_flags(const Content& content) {
-  if (content.outcome.value_or(EventType::ok) != EventType::ok || !content.error.is_null()) return;
+// Of an operation that counts as a success: what its flags say beyond that. Returns whether a delete found its key.
+std::optional<bool> Mapper::read_flags(const Stated& stated, const Content& content) {
+  if (content.outcome.value_or(EventType::ok) != EventType::ok || !content.error.is_null()) return std::nullopt;
+  std::optional<bool> has_deleted;
+  if (f_ == "delete" && stated.role == Role::absent) has_deleted = false;
   const Value& answer = content.result.is_null() ? content.value : content.result;
   for (const Entry* entry : entries(Role::absent)) {
     const Value* flag = entry->path.empty() ? nullptr : row_.find(entry->path);
@@ -195,10 +201,13 @@ void Mapper::count_flags(const Content& content) {
     const bool says_absent = matches(entry->word, *flag);
     if (is_read(f_) && !says_absent && is_blank(answer)) account_.found_blanks.add(entry->path);
     const bool has_value = is_read(f_) && !is_blank(answer) && answer != Value(0);
-    if (f_ == "delete" || f_ == "remove" || (says_absent && (has_value || f_ == "cas")))
+    if (f_ == "delete") has_deleted = !says_absent;
+    account_.fills_in_flags |= f_ == "put" || f_ == "write";
+    if (f_ == "remove" || (says_absent && (has_value || f_ == "cas")))
       account_.dropped_answers.add(
           fmt::format("{} answered {}{}={}", f_, has_value ? "a value with " : "", entry->path, word_of(*flag)));
   }
+  return has_deleted;
 }
 
 void Mapper::note_success(const std::string& path, const Value& word) {

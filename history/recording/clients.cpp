@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <limits>
+#include <utility>
 
 #include "fields.hpp"
 #include "shown.hpp"
@@ -40,6 +41,12 @@ std::optional<Complaint> Clients::unnamed(RawEvent& raw) {
       return Complaint{raw.at, fmt::format("expected the client in :process, found it in :{}", name.as_text()),
                        fmt::format("read the file with --fields process={}", name.as_text())};
     }
+  }
+  // An info that completes nothing is a note of the harness.
+  if (!unnamed_ && raw.event.type == EventType::info) {
+    raw.event.process = nemesis_process;
+    if (!std::exchange(raw.has_f, true) || raw.event.f.empty()) raw.event.f = "note";
+    return std::nullopt;
   }
   if (!unnamed_) {
     if (largest_ == std::numeric_limits<Process>::max())

@@ -71,8 +71,8 @@ bool is_usual_extra(std::string_view name) {
                                                    "committed-offsets",
                                                    "poll-ms",
                                                    "seek-to-beginning?"};
-  return name == mapped::assumed_outcome || name == source_in_report || name == inferred_invocation ||
-         std::find(usual.begin(), usual.end(), name) != usual.end();
+  return name == mapped::assumed_outcome || name == mapped::found_key || name == source_in_report ||
+         name == inferred_invocation || std::find(usual.begin(), usual.end(), name) != usual.end();
 }
 
 }  // namespace faultline

@@ -22,6 +22,7 @@ enum class Inference : std::uint8_t {
   // A report of etcd has keys-only ranges, and leaves out an IsCreate that is false. Up to 0.6.0 both went unread.
   etcd_details,
   answers,  // A cas that answers false was refused, and a contains may answer 1 or 0. This too needs a filter.
+  register_invocations,  // Reads and writes are recorded by their completions alone. This too needs a filter.
 };
 
 // Whether an inference suits the model that will check the history. A reader asks only if the file has evidence for it.

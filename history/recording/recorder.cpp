@@ -213,16 +213,17 @@ std::optional<Complaint> Recorder::infer_invocation(const RawEvent& raw) {
     return std::nullopt;
   const bool has_steps = event.value.is_list() && !event.value.as_list().empty() &&
                          std::ranges::all_of(event.value.as_list(), is_micro_operation);
-  if (event.f != "txn" && !(has_steps && (!raw.has_f || is_about_one_key(event.f)))) return std::nullopt;
+  const bool is_transaction = event.f == "txn" || (has_steps && (!raw.has_f || is_about_one_key(event.f)));
+  const bool is_access = mapped::is_listed(" read get write put append delete cas ", event.f);
+  if (!is_transaction && !(is_access && filter_ && filter_(Inference::register_invocations))) return std::nullopt;
   if (event.type == EventType::invoke) {
     if (!event.extra.get(inferred_invocation).is_null()) return std::nullopt;
-    return Complaint{
-        raw.at,
-        fmt::format("expected no invocations, since the transaction in line {} has none, found one",
-                    first_without_invocation_),
-        "each ok, fail or info needs an invoke of the same process before it, unless no transaction has one"};
+    return Complaint{raw.at,
+                     fmt::format("expected no invocations, since the {} in line {} has none, found one",
+                                 is_transaction ? "transaction" : "operation", first_without_invocation_),
+                     "each ok, fail or info needs an invoke of the same process before it, unless none has one"};
   }
-  if (first_without_invocation_ == 0 && !may_infer(Inference::invocations)) return std::nullopt;
+  if (first_without_invocation_ == 0 && is_transaction && !may_infer(Inference::invocations)) return std::nullopt;
   if (first_without_invocation_ == 0) first_without_invocation_ = event.line;
   RawEvent invocation = raw;
   invocation.event.type = EventType::invoke;

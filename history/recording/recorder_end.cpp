@@ -248,8 +248,7 @@ Result<void> Recorder::refuse_invoked_chores(std::string_view file) const {
 
 void Recorder::settle_remarks() {
   if (first_without_invocation_ != 0)
-    remark("no-invocations",
-           "the transactions have no invocations, so levels that depend on real time are not checked");
+    remark("no-invocations", "the operations have no invocations, so levels that depend on real time are not checked");
   if (renumbered_)
     remark("renumbered", "the indices are not consecutive from 0; events are renumbered in the order of the lines");
   if (only_pairs_ && pair_seen_ && !options_.independent && !options_.versioned && !mapping_.tells(mapped::Role::key) &&
@@ -284,6 +283,7 @@ mapped::Layout Recorder::layout() const {
                         .is_mapped = !mappers_.empty(),
                         .has_indices = last_index_ >= 0,
                         .results_are_outcomes = std::ranges::count(remarks_, "results-are-ends", &Counted::kind) > 0,
+                        .fills_in_flags = account_.fills_in_flags,
                         .unread = mappers_.empty() ? unread_->names() : account_.unused_fields.texts(),
                         .implied = {},
                         .successes = account_.successes,

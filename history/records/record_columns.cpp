@@ -345,7 +345,7 @@ void ColumnGuess::guess_flag(const std::string& path, const std::string& word) {
   } else if (is_listed(" notfound missing absent ", word)) {
     mapping_.entries.push_back({.role = Role::absent, .path = path, .word = "true"});
   } else if (word == "swapped") {
-    mapping_.entries.push_back({.role = Role::fail, .operation = "cas", .path = path, .word = "false"});
+    mapping_.entries.push_back({.role = Role::mismatch, .operation = "cas", .path = path, .word = "false"});
   }
 }
 

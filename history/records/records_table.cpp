@@ -19,7 +19,10 @@ namespace {
 class Rows {
  public:
   Rows(ChunkReader& input, const Header& header)
-      : table_(input, header.separator), cells_(header.separator), columns_(header.names.size()) {}
+      : table_(input, header.separator),
+        cells_(header.separator),
+        names_(header.is_missing ? std::vector<std::string>() : header.names),
+        columns_(header.names.size()) {}
 
   // Past the header, so that its complaints are about that row.
   Result<void> skip(const Header& header) {
@@ -36,7 +39,7 @@ class Rows {
       auto next = table_.next();
       if (!next || next.value().line == 0) return next;
       const TableReader::Row& row = next.value();
-      if (row.blank()) continue;
+      if (row.blank() || repeats_header(row)) continue;
       for (std::size_t i = columns_; i < row.cells.size(); ++i) {
         if (row.cells[i].empty()) continue;
         row_ = row;
@@ -66,8 +69,16 @@ class Rows {
   }
 
  private:
+  // Tables that were joined with cat have one header each, perhaps after a byte-order mark.
+  [[nodiscard]] bool repeats_header(const TableReader::Row& row) const {
+    return std::ranges::equal(row.cells, names_, [](const Cell& cell, const std::string& name) {
+      return cell.text == name || (cell.text.starts_with("\xef\xbb\xbf") && cell.text.substr(3) == name);
+    });
+  }
+
   TableReader table_;
   CellReader cells_;
+  std::vector<std::string> names_;
   std::size_t columns_;
   TableReader::Row row_;
   bool unfinished_ = false;

@@ -9,6 +9,7 @@
 
 #include "copier.hpp"
 #include "keyless.hpp"
+#include "mapping/vocabulary.hpp"
 
 namespace faultline {
 namespace {
@@ -25,6 +26,15 @@ bool is_keyed_transaction(const Value& key, const Value& steps) {
          std::ranges::all_of(steps.as_list(), &Value::is_list);
 }
 
+// Under another name than txn, only the steps themselves show a transaction.
+bool has_keyed_steps(const Value& key, const Value& steps) {
+  const auto is_step = [](const Value& step) {
+    return step.as_list().size() == 3 &&
+           mapped::is_listed(" r w read write append ", mapped::word_of(step.as_list()[0]));
+  };
+  return is_keyed_transaction(key, steps) && std::ranges::all_of(steps.as_list(), is_step);
+}
+
 }  // namespace
 
 bool has_independent_keys(const History& history) {
@@ -37,7 +47,7 @@ bool has_independent_keys(const History& history) {
     if (!is_keyed(asked)) continue;
     const std::string& f = history.functions()[history.operation_function(o)];
     const Value &key = asked.as_list()[0], &value = asked.as_list()[1];
-    if (f == "txn" && is_keyed_transaction(key, value)) return true;
+    if (f == "txn" ? is_keyed_transaction(key, value) : has_keyed_steps(key, value)) return true;
     has_keyed_read |= takes_no_argument(f) && value.is_null();
     // A read of the range [3 7] shows that [3 nil] is a range too. Some recorders copy the result to the invocation.
     const bool is_answered = history.outcome(o) == Outcome::ok;

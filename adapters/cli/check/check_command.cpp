@@ -18,9 +18,7 @@
 #include "judge.hpp"
 #include "model_option.hpp"
 #include "reading/guesses.hpp"
-#include "reading/misreading.hpp"
-#include "reading/nil_reads.hpp"
-#include "reading/rounding.hpp"
+#include "reading/other_readings.hpp"
 #include "reading/unchecked.hpp"
 #include "reports/causes/broken_rules.hpp"
 #include "reports/properties/program_properties.hpp"
@@ -154,20 +152,9 @@ Checked without_memory(const std::string& path, const Settings& settings, Consol
   return {exit_code(input), render_verdict_json(input)};
 }
 
-// Bad input if the verdict depends on how the file was read. Otherwise a hint for a violation, which may be empty.
-Result<std::string> question_reading(const Loaded& loaded, const Verdict& verdict, const Settings& settings,
-                                     const Limits& limits) {
-  if (const auto sure = refuse_ambiguous_pairs(loaded.read, verdict, settings, limits); !sure) return sure.error();
-  auto hint = refuse_guesses(loaded, verdict, settings, limits);
-  if (!hint) return hint;
-  if (const auto sure = refuse_doubtful_pass(loaded, verdict, settings, limits); !sure) return sure.error();
-  if (const auto sure = refuse_rounded_violation(loaded, verdict, settings, limits); !sure) return sure.error();
-  return hint;
-}
-
 // Judges one history; several paths are its parts.
 Result<Checked> check_one(std::vector<std::string> paths, const Settings& given, Console& console) {
-  Settings settings = settings_of_model(given);
+  const Settings settings = settings_of_model(given);
   for (std::string& path : paths) {
     auto file = history_file(path);
     if (!file) return file.error();
@@ -178,15 +165,14 @@ Result<Checked> check_one(std::vector<std::string> paths, const Settings& given,
   const Limits limits = limits_of(settings, "time-limit", since);
   auto loaded = load(paths, settings, limits, console);
   if (!loaded) return loaded.error();
-  const auto& [read, model, unfinished, layout] = loaded.value();
-  settings = with_meaning_of_nil(std::move(settings), model);
+  const auto& [read, model, unfinished, layout, is_of_run] = loaded.value();
   if (settings.flag("durable") && lacks_invocations(read.history))
     return in_file(path, Error::bad_input("--durable depends on real time, but the transactions have no invocations",
                                           "remove it"));
   ReportInput input{.history = &read.history, .source = path, .model_options = meaning_of(given)};
   input.seconds_parse = since.elapsed();
   const bool want_certificate = settings.given("certificate") || settings.given("report");
-  CheckOptions options = check_options(settings, read.format);
+  CheckOptions options = check_options(settings);
   options.stop_at_first = settings.flag("stop-at-first");
   options.explain_briefly = true;
   auto judged = unfinished.empty() ? judge(*input.history, model, std::move(options), limits, want_certificate, console,
@@ -194,8 +180,8 @@ Result<Checked> check_one(std::vector<std::string> paths, const Settings& given,
                                    : Judgement{.verdict = unread(loaded.value())};
   // Registers whose values repeat have no versions, and can still be searched for a legal order.
   if (!judged && judged.error().remedy == txn::write_each_value_once && settings.text("model") == "auto") {
-    if (auto searched = judge(*input.history, "multi-register", check_options(settings, read.format), limits,
-                              want_certificate, console)) {
+    if (auto searched =
+            judge(*input.history, "multi-register", check_options(settings), limits, want_certificate, console)) {
       console.note(
           fmt::format("{}: {}: checked as a multi-register, without isolation levels", path, judged.error().message));
       judged = std::move(searched);
@@ -211,15 +197,17 @@ Result<Checked> check_one(std::vector<std::string> paths, const Settings& given,
   const auto hint = question_reading(loaded.value(), judgement.verdict, settings, limits);
   if (!hint) return in_file(path, hint.error());
   if (judgement.verdict.kind == VerdictKind::valid) {
-    input.unchecked = unchecked_parts(read, judgement.verdict, check_options(settings, read.format));
-    input.condition = nil_read_caveat(read, judgement.verdict, settings, limits);
+    input.unchecked = unchecked_parts(loaded.value(), judgement.verdict, check_options(settings));
+    if (!hint.value().empty()) input.unchecked.push_back(hint.value());
+  } else if (!hint.value().empty() && !judgement.verdict.anomalies.empty()) {
+    judgement.verdict.reason += " " + hint.value();
+    judgement.verdict.anomalies.front().sentence += " " + hint.value();
   }
-  input.rewritings = remarks_on_reading(read, judgement.verdict, check_options(settings, read.format));
+  input.rewritings = remarks_on_reading(read, judgement.verdict, check_options(settings));
   // The weaker levels that still hold are about clients.
   if (!settings.given("consistency") && std::ranges::count(read.remarks, "no-clients", &Remark::kind) > 0)
     judgement.verdict.consistency.reset();
   if (judgement.certificate) judgement.certificate->read_with = reading_of(settings);
-  add_mapping_hint(read, settings, limits, hint.value(), judgement.verdict);
   for (const Remark& remark : read.remarks) judgement.verdict.ignored.push_back(remark.text);
   if (const auto twins = twin_keys(read.remarks); twins && untested(judgement.verdict)) return in_file(path, *twins);
   input.verdict = std::move(judgement.verdict);
@@ -240,7 +228,7 @@ Result<Checked> check_one(std::vector<std::string> paths, const Settings& given,
   if (given.given("engine")) repeat("--engine " + given.text("engine"));
   // The minimal history, if there is one, is what the reproduce command judges.
   if (!input.minimal_path.empty() && !input.verdict->anomalies.empty())
-    input.model_options = meaning_of_native(settings, read.format);
+    input.model_options = meaning_of_native(settings);
   describe_tool(input);
   write_requested(settings, input, judgement.certificate, console);
   const std::string json = console.json() ? render_verdict_json(input) : "";
@@ -270,9 +258,7 @@ bool pass_together(const Settings& settings) {
   const auto read = read_history_files(settings.arguments(), options.value());
   if (!read) return false;
   const auto model = settings.text("model") == "auto" ? choose_model(read.value().history) : settings.text("model");
-  return model &&
-         is_valid_otherwise(read.value().history, model.value(),
-                            recheck_options(with_meaning_of_nil(settings, model.value()), read.value().format, limits));
+  return model && is_valid_otherwise(read.value().history, model.value(), recheck_options(settings, limits));
 }
 
 }  // namespace

@@ -14,27 +14,39 @@
 #include "adapters/platform/spelling.hpp"
 #include "adapters/run/model_program/command.hpp"
 #include "checker/cumulative/cumulative.hpp"
+#include "checker/explain/recording.hpp"
 #include "choose_model.hpp"
 #include "fields_option.hpp"
-#include "history/mapping/mapping.hpp"
-#include "history/mapping/vocabulary.hpp"
-#include "history/rewriting/independent.hpp"
 #include "initial_by_key.hpp"
 #include "judge.hpp"
 #include "model_option.hpp"
 #include "reading/guesses.hpp"
 #include "reading/inference_filter.hpp"
+#include "reading/plain_words.hpp"
 #include "store_directory.hpp"
 
 namespace faultline::cli {
 
 namespace {
 
-bool nil_is_unknown(const Settings& settings, Format format) {
-  const std::string nil_read = settings.text("nil-read");
-  // Knossos's rule is about its own models.
-  const bool follows_knossos = format == Format::jepsen_edn && !settings.given("model-program");
-  return nil_read == "unknown" || (nil_read == "auto" && follows_knossos);
+bool was_recorded_by_run(const std::filesystem::path& file, const History& history) {
+  std::error_code ignored;
+  return is_of_live_run(history) ||
+         (file.filename() == "history.jsonl" && std::filesystem::exists(file.parent_path() / "run.toml", ignored));
+}
+
+void apply_plain_words(const Settings& settings, Loaded& loaded, Console& console) {
+  ReadResult& read = loaded.read;
+  if (has_expiring_keys(read.history, loaded.layout, loaded.model)) {
+    loaded.model = "kv";
+    if (loaded.layout.unread == std::vector<std::string>{"ttl"})
+      std::erase_if(read.remarks, [](const Remark& remark) { return remark.kind == "unread-fields"; });
+  }
+  auto plain = in_words_of_model(read.history, loaded.layout, loaded.model, check_options(settings));
+  if (!plain) return;
+  read.history = std::move(plain->history);
+  read.remarks.push_back({"plain-words", 1, std::move(plain->remark)});
+  console.note(read.remarks.back().text);
 }
 
 std::string repeated_model_program(const Settings& settings) {
@@ -61,16 +73,6 @@ Result<void> apply_initial_by_key(const Settings& settings, std::string_view mod
 
 }  // namespace
 
-Settings with_meaning_of_nil(Settings settings, std::string_view model) {
-  if (settings.text("nil-read") != "auto") return settings;
-  const auto options = history_options(settings);
-  const auto mapping = options ? mapped::Mapping::make(options.value().fields) : options.error();
-  const bool has_word_for_absence = mapping && mapping.value().tells(mapped::Role::absent);
-  if (has_word_for_absence || mapped::is_listed(" set set-full g-set broadcast append-list ", model))
-    settings.set("nil-read", "value");
-  return settings;
-}
-
 Result<Loaded> load(const std::vector<std::string>& paths, const Settings& settings, const Limits& limits,
                     Console& console) {
   const std::string path = join(paths, " + ");
@@ -95,8 +97,9 @@ Result<Loaded> load(const std::vector<std::string>& paths, const Settings& setti
     }
     return stopped;
   };
-  const InferenceFilter filter = inferences_for(std::string(canonical_model(settings.text("model"))),
-                                                settings.text("model-program"), limits.time.value_or(Duration::max()));
+  const InferenceFilter filter =
+      inferences_for(std::string(canonical_model(settings.text("model"))), settings.text("consistency"),
+                     settings.text("model-program"), limits.time.value_or(Duration::max()));
   const auto read_all = [&] { return mapped::read_with_layout(paths, options, filter); };
   auto laid_out = within_memory(read_all, [&]() -> Result<mapped::LaidOut> {
     stopped = out_of_memory;
@@ -112,10 +115,6 @@ Result<Loaded> load(const std::vector<std::string>& paths, const Settings& setti
   const auto is_unread = [](const Remark& remark) { return remark.kind == "unread-fields"; };
   if (std::ranges::any_of(read.remarks, is_unread) && !filter(Inference::misplaced_field))
     std::erase_if(read.remarks, is_unread);
-  const bool is_mapped = std::ranges::count(read.remarks, "mapping", &Remark::kind) > 0;
-  if (is_mapped && !settings.given("nil-read") &&
-      nil_is_unknown(with_meaning_of_nil(settings, settings.text("model")), read.format))
-    read.remarks.push_back({"nil-reads", 1, "in EDN a read of nil matches any value; --nil-read value checks it"});
   // Whoever meant each line as an event should hear it.
   const bool surprising = read.format == Format::records;
   surprising ? console.note(fmt::format("{}: {}", path, read.chosen)) : console.log(read.chosen);
@@ -135,9 +134,12 @@ Result<Loaded> load(const std::vector<std::string>& paths, const Settings& setti
   }
   if (settings.text("returns") == "previous" && !is_register_model(model) && model != "counter-with-total")
     return Error::bad_input(fmt::format("--returns does not apply to the model {}", model), "remove it");
-  if (auto fits = apply_initial_by_key(settings, model, read, console); !fits) return fits.error();
-  if (interrupts() > 0) return Loaded{.read = {}, .model = std::move(model), .unfinished = "interrupted"};
-  return Loaded{.read = std::move(read), .model = std::move(model), .unfinished = {}, .layout = std::move(layout)};
+  Loaded loaded{.read = std::move(read), .model = std::move(model), .unfinished = {}, .layout = std::move(layout)};
+  loaded.is_of_run = was_recorded_by_run(paths.front(), loaded.read.history);
+  if (!loaded.is_of_run) apply_plain_words(settings, loaded, console);
+  if (auto fits = apply_initial_by_key(settings, loaded.model, loaded.read, console); !fits) return fits.error();
+  if (interrupts() > 0) return Loaded{.read = {}, .model = std::move(loaded.model), .unfinished = "interrupted"};
+  return loaded;
 }
 
 Verdict unread(const Loaded& loaded) {
@@ -149,28 +151,11 @@ Verdict unread(const Loaded& loaded) {
   return verdict;
 }
 
-Result<void> refuse_ambiguous_pairs(const ReadResult& read, const Verdict& verdict, const Settings& settings,
-                                    const Limits& limits) {
-  if (verdict.kind != VerdictKind::invalid || settings.given("model-program")) return {};
-  if (const auto mixed = std::ranges::find(read.remarks, "mixed-pairs", &Remark::kind); mixed != read.remarks.end()) {
-    return Error::bad_input(
-        mixed->text, "for --independent keys, correct that line; pass --fields key=key if the pairs are plain values");
-  }
-  if (std::ranges::count(read.remarks, "pairs", &Remark::kind) == 0) return {};
-  const auto split = split_into_keys(read.history);
-  if (!std::holds_alternative<Rewritten>(split)) return {};
-  const CheckOptions options = recheck_options(settings, read.format, limits);
-  const auto by_key = check(std::get<Rewritten>(split).history, verdict.model, options);
-  if (!by_key || by_key.value().kind == VerdictKind::invalid) return {};
-  return Error::bad_input("every value is a pair: as plain values they show a violation, as [key value] they show none",
-                          "pass --independent if they are [key value], or --fields key=key if they are plain values");
-}
-
-CheckOptions check_options(const Settings& settings, Format format) {
+CheckOptions check_options(const Settings& settings) {
   CheckOptions options;
   options.initial = settings.value("initial");
   options.failed_cas = settings.text("failed-cas") == "observe" ? FailedCas::observe : FailedCas::drop;
-  options.nil_read = nil_is_unknown(settings, format) ? NilRead::unknown : NilRead::value;
+  options.nil_read = settings.text("nil-read") == "unknown" ? NilRead::unknown : NilRead::value;
   options.consistency = settings.text("consistency");
   options.engine = settings.text("engine");
   options.returns = settings.text("returns") == "previous" ? Returns::previous : Returns::ignored;
@@ -179,8 +164,8 @@ CheckOptions check_options(const Settings& settings, Format format) {
   return options;
 }
 
-CheckOptions recheck_options(const Settings& settings, Format format, const Limits& limits) {
-  CheckOptions options = check_options(settings, format);
+CheckOptions recheck_options(const Settings& settings, const Limits& limits) {
+  CheckOptions options = check_options(settings);
   options.explain = false;
   options.memory_limit = limits.memory - std::min(limits.memory, rss_now());
   options.time_limit = limits.time.value_or(Duration::max());
@@ -207,10 +192,10 @@ std::string meaning_of(const Settings& settings) {
   return join(flags, " ");
 }
 
-std::string meaning_of_native(const Settings& settings, Format format) {
+std::string meaning_of_native(const Settings& settings) {
   std::vector<std::string> flags;
   if (settings.text("failed-cas") == "observe") flags.emplace_back("--failed-cas observe");
-  if (nil_is_unknown(settings, format)) flags.emplace_back("--nil-read unknown");
+  if (settings.text("nil-read") == "unknown") flags.emplace_back("--nil-read unknown");
   for (const char* name : option_names("consistency", "initial", "returns", "capacity")) {
     if (settings.given(name)) flags.push_back(fmt::format("--{} {}", name, shell_word(settings.text(name))));
   }

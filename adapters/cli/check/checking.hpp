@@ -20,30 +20,24 @@ struct Loaded {
   std::string model;
   std::string unfinished;  // not empty: the limit that ended the reading; nothing can be judged then
   mapped::Layout layout = {};
+  bool is_of_run = false;  // Faultline has recorded it, so its words are not in doubt.
 };
 
 // Reads a history and tells what was noticed; `--model auto` is decided by the operations, and said. Several paths are one
 // history that several clients recorded (--together).
 Result<Loaded> load(const std::vector<std::string>& paths, const Settings& settings, const Limits& limits,
                     Console& console);
-// The settings with which a history that was loaded for this model is checked. By default, a read of nil in EDN matches
-// any value. That would hide a collection that has lost everything, and every read that the mapping calls absent.
-Settings with_meaning_of_nil(Settings settings, std::string_view model);
 // What is said of a history that could not be read within its limits.
 Verdict unread(const Loaded& loaded);
 
-// Bad input if a violation rests on reading pairs as plain values, and may vanish if they are [key value].
-Result<void> refuse_ambiguous_pairs(const ReadResult& read, const Verdict& verdict, const Settings& settings,
-                                    const Limits& limits);
-
-CheckOptions check_options(const Settings& settings, Format format);
+CheckOptions check_options(const Settings& settings);
 // The same for a second check of a history, without explanations and within what is left of the limits, which must
 // outlive the result.
-CheckOptions recheck_options(const Settings& settings, Format format, const Limits& limits);
+CheckOptions recheck_options(const Settings& settings, const Limits& limits);
 
 // The options of `check` that change the meaning of a history, as the reproduce command must repeat them, with the other
-// files that belong to it: of the file itself, and of its native rewriting, where keys are keys and formats have no rules of their own.
+// files that belong to it: of the file itself, and of its native rewriting, where keys are keys.
 std::string meaning_of(const Settings& settings);
-std::string meaning_of_native(const Settings& settings, Format format);
+std::string meaning_of_native(const Settings& settings);
 
 }  // namespace faultline::cli

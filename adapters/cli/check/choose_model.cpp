@@ -8,11 +8,15 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <map>
+#include <ranges>
+#include <set>
 
 #include "fields_option.hpp"
 #include "history/base/phrases.hpp"
 #include "history/mapping/vocabulary.hpp"
 #include "history/mvcc/operations.hpp"
+#include "reading/plain_words.hpp"
 
 namespace faultline::cli {
 
@@ -22,13 +26,23 @@ namespace {
 struct Signs {
   std::vector<std::string_view> functions;  // that were asked for, without faults
   bool lists = false;                       // a read returned several elements
-  bool tokens = false;                      // an acquisition returned an integer
+  bool tokens = false;                      // acquisitions return tokens
   bool keys = false;                        // several keys were read or written at once
 };
 
 bool touches_keys(const Value& value) {
   return value.is_list() && !value.as_list().empty() &&
          (fits(Shape::snapshot, value) || fits(Shape::assignment, value));
+}
+
+// A read of {:x nil, :y nil} or of [:x :y] that returns a map of these keys.
+bool names_keys(const Value& asked, const Value& result) {
+  if (!result.is_map() || result.as_map().empty()) return false;
+  if (asked.is_map())
+    return !asked.as_map().empty() && std::ranges::all_of(asked.as_map(), &Value::is_null, &Value::Entry::second);
+  return asked.is_list() && std::ranges::all_of(result.as_map(), [&](const Value::Entry& entry) {
+           return std::ranges::contains(asked.as_list(), entry.first);
+         });
 }
 
 Signs signs_of(const History& history) {
@@ -42,10 +56,12 @@ Signs signs_of(const History& history) {
     if (f == "write") signs.keys = signs.keys || touches_keys(history.value(history.invoked(o)));
     if (history.outcome(o) != Outcome::ok) continue;
     const Value& result = history.value(history.completed(o));
-    if (f == "read") signs.lists = signs.lists || result.is_list() || result.is_tagged();
-    if (f == "read") signs.keys = signs.keys || touches_keys(result);
-    if (f == "acquire" || f == "try_acquire") signs.tokens = signs.tokens || result.is_integer();
+    if (f == "read") signs.lists = signs.lists || fits(Shape::elements, result);
+    if (f == "read")
+      signs.keys = signs.keys || touches_keys(result) || names_keys(history.value(history.invoked(o)), result);
   }
+  signs.tokens = std::ranges::any_of(signs.functions, [](std::string_view f) { return f.ends_with("acquire"); }) &&
+                 has_tokens(history);
   return signs;
 }
 
@@ -166,6 +182,28 @@ std::string_view model_with_operations_of(std::string_view model) {
   return model == "total-queue" ? "unordered-queue" : model;
 }
 
+// "\"r\" is a register, \"c\" a counter", if every key suits some model by itself. Otherwise it is empty.
+std::string kinds_of_keys(const History& history) {
+  std::vector<Signs> by_key(history.keys().size());
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    Signs& signs = by_key[history.operation_key_id(o)];
+    const std::string_view f = history.functions()[history.operation_function(o)];
+    if (!std::ranges::contains(signs.functions, f)) signs.functions.push_back(f);
+    signs.lists |=
+        f == "read" && history.outcome(o) == Outcome::ok && fits(Shape::elements, history.value(history.completed(o)));
+  }
+  std::set<std::pair<std::vector<std::string_view>, bool>> seen;
+  std::map<std::string_view, std::string> examples;  // by model
+  for (std::size_t key = 1; key < by_key.size(); ++key) {
+    if (by_key[key].functions.empty() || !seen.emplace(by_key[key].functions, by_key[key].lists).second) continue;
+    const auto suitable = suitable_models(by_key[key]);
+    if (suitable.empty()) return {};
+    examples.try_emplace(suitable.front(),
+                         fmt::format("{} is a {}", clip(history.keys()[key].to_string(), 40), suitable.front()));
+  }
+  return examples.size() < 2 ? "" : fmt::to_string(fmt::join(examples | std::views::values, ", "));
+}
+
 }  // namespace
 
 Error with_naming_advice(Error error, const History& history, std::string_view model, const Settings& settings) {
@@ -183,6 +221,7 @@ Error with_naming_advice(Error error, const History& history, std::string_view m
     if (!best || cost(*renaming) < cost(*best) || wins_tie) best = std::move(renaming);
   }
   if (!best || best->entries.empty() || best->entries.size() > most_entries) return error;
+  if (model == "auto" && suitable_models(signs).empty() && !kinds_of_keys(history).empty()) return error;
   // Where another model knows the operations, the error already names it.
   if (best->unknown > 0 && !suitable_models(signs).empty()) return error;
   error.remedy += fmt::format("{}to rename operations, pass {}{}", error.remedy.empty() ? "" : "\n  ",
@@ -200,6 +239,11 @@ Result<std::string> choose_model(const History& history) {
   if (signs.functions.size() == 1 && signs.functions[0] == "echo") return std::string("echo");
   const auto suitable = suitable_models(signs);
   if (!suitable.empty()) return std::string(suitable.front());
+  if (const std::string kinds = kinds_of_keys(history); !kinds.empty()) {
+    return Error::bad_input(
+        fmt::format("the keys are objects of different kinds, and a check has one model: {}", kinds),
+        "put the keys of each kind in a file of their own; each key is checked by itself anyway");
+  }
   return Error::bad_input(fmt::format("no model supports all operations of this history: {}",
                                       escape_controls(fmt::to_string(fmt::join(signs.functions, ", ")))),
                           fmt::format("name one with --model: {}, txn, mvcc", fmt::join(model_names(), ", ")));

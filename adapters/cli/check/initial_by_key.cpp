@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "checker/models/plain.hpp"
 #include "history/mapping/vocabulary.hpp"
 #include "history/rewriting/copier.hpp"
 
@@ -29,15 +30,18 @@ bool is_initial_by_key(const Value& initial, const History& history, std::string
 History with_initial_writes(const Value& initial, const History& history, std::string_view model) {
   auto values = values_by_name(initial);
   const bool is_kv = model == "kv";
+  const bool has_empty_texts = is_kv && use_of_empty_text(history) != EmptyTextUse::missing;
   Copier copy(history);
   Event write{.process = copy.new_process(),
-              .f = is_kv ? "put" : "write",
+              .f = "write",
               .time = history.time(0),
               .extra = Value::map({{"process", "initial"}})};
   for (const Value& key : history.keys().subspan(1)) {
     write.key = key;
     write.value = values[mapped::word_of(key)];
-    if (is_kv && write.value.is_null()) write.value = "";
+    const bool is_missing = is_kv && write.value.is_null();
+    if (is_missing && !has_empty_texts) write.value = "";
+    if (is_kv) write.f = is_missing && has_empty_texts ? "delete" : "put";
     for (const EventType type : {EventType::invoke, EventType::ok}) {
       write.type = type;
       copy.add(write);

@@ -11,13 +11,16 @@
 #include "adapters/platform/read_file.hpp"
 #include "adapters/run/model_program/process.hpp"
 #include "checker/cumulative/cumulative.hpp"
+#include "checker/explain/facts.hpp"
+#include "checker/models/plain.hpp"
 #include "checker/proof/digest.hpp"
 #include "commands.hpp"
 #include "fields_option.hpp"
 #include "history/mapping/layout.hpp"
+#include "history/mapping/vocabulary.hpp"
 #include "initial_by_key.hpp"
 #include "reading/inference_filter.hpp"
-#include "reading/nil_reads.hpp"
+#include "reading/plain_words.hpp"
 #include "store_directory.hpp"
 
 namespace faultline::cli {
@@ -70,16 +73,82 @@ bool is_about_coarse_report(const Certificate& claim, const History& whole, cons
   return claim.operations == coarse.operation_count();
 }
 
+bool has_read_nil(const History& history, OperationIndex o, std::string_view model, Returns returns) {
+  if (history.outcome(o) != Outcome::ok) return false;
+  const std::string& f = history.functions()[history.operation_function(o)];
+  const Value& result = history.value(history.completed(o));
+  if (model == "multi-register" && !result.is_null()) {
+    const auto steps = micro_operations(result, f == "write");
+    return steps &&
+           std::ranges::any_of(*steps, [](const MicroOperation& step) { return !step.writes && step.value.is_null(); });
+  }
+  const bool tells_previous = f == "swap" || (returns == Returns::previous && (f == "write" || f == "put"));
+  return result.is_null() && (mapped::is_read(f) || tells_previous);
+}
+
+// What a confirmed pass has to add if its certificate lets the reads of nil match any value; else empty.
+std::string nil_read_proviso(const History& history, const Certificate& claim) {
+  if (claim.kind != VerdictKind::valid || claim.nil_read != NilRead::unknown || claim.model == transactions_model)
+    return {};
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    if (has_read_nil(history, o, claim.model, claim.returns))
+      return fmt::format("; the certificate takes a read of nil for any value, first in {}",
+                         place(history, history.completed(o)));
+  }
+  return {};
+}
+
+// The history as `check` has rewritten it for the model. It leaves the words of a run as they are, and earlier versions
+// left all words, so the digest decides.
+void rewrite_as_checked(History& history, const mapped::Layout& layout, const Certificate& claim) {
+  const auto add_initial_writes = [&](History& events) {
+    // A certificate that counts no further operations takes the map as the one initial value of every key.
+    if (claim.operations > events.operation_count() && !claim.isolation &&
+        is_initial_by_key(claim.initial, events, claim.model))
+      events = with_initial_writes(claim.initial, events, claim.model);
+  };
+  auto plain = in_words_of_model(history, layout, claim.model,
+                                 {.failed_cas = claim.failed_cas,
+                                  .returns = claim.returns,
+                                  .capacity = claim.capacity,
+                                  .consistency = claim.isolation ? claim.isolation->asked : ""});
+  if (plain) add_initial_writes(plain->history);
+  if (plain && digest_of(plain->history) == claim.history_digest) {
+    history = std::move(plain->history);
+  } else {
+    add_initial_writes(history);
+  }
+}
+
+// Earlier versions took a flag such as swapped=false for a failure that says nothing about the value.
+std::optional<ReadOptions> with_guessed_mismatch_as_failure(ReadOptions options, const mapped::LaidOut& file,
+                                                            const Certificate& claim) {
+  const auto& entries = file.layout.mapping.entries;
+  const auto guess = std::ranges::find_if(
+      entries, [](const mapped::Entry& entry) { return entry.role == mapped::Role::mismatch && !entry.is_given; });
+  if (guess == entries.end()) return std::nullopt;
+  History history = file.read.history;
+  rewrite_as_checked(history, file.layout, claim);
+  if (digest_of(history) == claim.history_digest) return std::nullopt;
+  options.fields.push_back({"cas.fail." + mapped::quoted_word(guess->path), guess->word});
+  return options;
+}
+
 Result<ReadResult> read_all(const std::vector<std::string>& paths, const ReadOptions& options, const Certificate& claim,
                             const Settings& settings) {
   const auto read_with = [&](const InferenceFilter& filter) -> Result<ReadResult> {
     auto read = mapped::read_with_layout(paths, options, filter);
     if (!read) return read.error();
+    if (const auto weaker = with_guessed_mismatch_as_failure(options, read.value(), claim))
+      read = mapped::read_with_layout(paths, *weaker, filter);
+    if (!read) return read.error();
     if (read.value().layout.misplaced) return *read.value().layout.misplaced;
+    rewrite_as_checked(read.value().read.history, read.value().layout, claim);
     return std::move(read.value().read);
   };
   const std::string program = claim.model == program_model ? settings.text("model-program") : "";
-  const InferenceFilter suits = inferences_for(claim.model, program, Duration::max());
+  const InferenceFilter suits =
+      inferences_for(claim.model, claim.isolation ? claim.isolation->asked : "", program, Duration::max());
   bool has_withheld = false;
   auto read = read_with([&](Inference inference) {
     if (inference == Inference::keys_in_values) return false;  // The certificate has settled what the keys are.
@@ -129,12 +198,8 @@ int verify_command(const Settings& settings, Console& console) {
     read = read_all(paths.value(), of_pairs, certificate.value(), settings);
     if (!read) return fail(read.error(), console);
   }
-  History& history = read.value().history;
+  const History& history = read.value().history;
   const Certificate& claim = certificate.value();
-  // A certificate that counts no further operations takes the map as the one initial value of every key.
-  if (claim.operations > history.operation_count() && !claim.isolation &&
-      is_initial_by_key(claim.initial, history, claim.model))
-    history = with_initial_writes(claim.initial, history, claim.model);
   const auto verification = verify_as_asked(history, claim, settings);
   if (!verification) return fail(verification.error(), console);
   Verification found = verification.value();

@@ -52,7 +52,7 @@ void FileFields::add_extras(EventIndex event, FieldCell::Origin origin) {
   // Models and reports read these without an entry. The mapper adds "file:" where an entry has overruled that.
   constexpr std::string_view understood =
       " error node process version revision mod_revision ttl final? continues client-number file:node file:version "
-      "file:ttl ";
+      "file:ttl file:found ";
   if (!history_.extra(event).is_map()) return;
   const OperationIndex o = history_.operation_of(event);
   const bool has_usual_extras = !layout_.is_mapped || (has_standard_types_ && layout_.has_indices);

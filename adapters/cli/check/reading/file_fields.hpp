@@ -1,7 +1,7 @@
 // The parts of a file to which the mapping gives no meaning, as a table with one column for each path.
 //
-// A path only identifies its column. What a field may mean is decided from its values and from the user's entries, so
-// renaming an unread field changes no decision.
+// A path only identifies its column. What a field may mean is decided from its values and from the user's entries, as far
+// as those can tell.
 #pragma once
 
 #include <cstdint>

@@ -5,11 +5,12 @@
 #include <algorithm>
 #include <faultline/consistency.hpp>
 #include <faultline/tested.hpp>
+#include <ranges>
 
-#include "adapters/run/model_program/process.hpp"
 #include "check/fields_option.hpp"
+#include "checker/cumulative/cumulative.hpp"
 #include "checker/explain/recording.hpp"
-#include "checker/hinges.hpp"
+#include "failure_words.hpp"
 #include "history/base/phrases.hpp"
 #include "history/mapping/vocabulary.hpp"
 #include "history/rewriting/copier.hpp"
@@ -18,14 +19,14 @@
 namespace faultline::cli {
 namespace {
 
-// Another way to read the file.
-struct OtherReading {
-  std::vector<OutcomeWord> words;  // Their operations have the word's outcome.
-  Places places = {};              // Only the key is used.
-  EventIndex end = none;           // Only the history up to this event is checked.
+// Another way to read the fields of the file.
+struct FieldReading {
+  std::vector<OutcomeWord> words = {};  // Their operations have the word's outcome.
+  Places places = {};                   // Only the key is used.
+  EventIndex end = none;                // Only the history up to this event is checked.
 };
 
-History read_otherwise(const FileFields& unread, const OtherReading& reading) {
+History read_otherwise(const FileFields& unread, const FieldReading& reading) {
   const History& history = unread.history();
   std::vector<mapped::Role> outcomes(history.operation_count(), mapped::Role::ok);
   for (const OutcomeWord& word : reading.words) {
@@ -50,6 +51,7 @@ History read_otherwise(const FileFields& unread, const OtherReading& reading) {
       if (outcomes[o] == mapped::Role::absent) event.value = {};
       if (outcomes[o] == mapped::Role::info) event.type = EventType::info;
       if (outcomes[o] == mapped::Role::fail) event.type = EventType::fail;
+      if (outcomes[o] == mapped::Role::mismatch) write_refusal(StateRefusal::mismatch, {}, event);
     }
     copy.add(std::move(event));
   }
@@ -72,18 +74,39 @@ bool names_every_field(const FileFields& unread) {
   return std::ranges::all_of(layout.mapping.entries, is_stated) && std::ranges::all_of(layout.unread, has_entry);
 }
 
+// A store that ignores its keys passes as one object. So does a correct one beside the host that answered, and the values
+// of these two fields look alike. Only the name can tell them apart.
+bool names_an_object(std::string_view path) {
+  constexpr std::string_view objects =
+      " key k id name bucket object obj register reg item entry entity resource path file document doc row cell slot "
+      "table collection namespace space prefix group topic queue stream channel account counter lock set list variable "
+      "var "
+      "address addr record subject ";
+  std::string name = mapped::squeezed(path.substr(path.rfind('.') + 1));
+  if (mapped::is_listed(objects, name) || name.ends_with("key")) return true;
+  for (const std::string_view suffix : {"id", "name", "no", "number", "index", "idx"}) {
+    if (name.ends_with(suffix) && mapped::is_listed(objects, name.substr(0, name.size() - suffix.size()))) return true;
+  }
+  return false;
+}
+
+bool names_a_swap(std::string_view path) {
+  return mapped::is_listed(" applied swapped exchanged replaced updated matched succeeded casok ",
+                           mapped::squeezed(path.substr(path.rfind('.') + 1)));
+}
+
 class Guesses {
  public:
-  Guesses(const Loaded& loaded, const Verdict& verdict, const Settings& settings, const Limits& limits)
-      : history_(loaded.read.history),
-        unread_(history_, loaded.layout),
-        verdict_(verdict),
-        settings_(settings),
-        options_(recheck_options(settings, loaded.read.format, limits)),
-        context_{.model = verdict.model,
-                 .initial = options_.initial,
-                 .has_capacity = options_.capacity.has_value(),
-                 .checks_answers = options_.returns != Returns::ignored || settings.given("model-program")} {}
+  explicit Guesses(const CheckedFile& file)
+      : file_(file),
+        history_(file.history),
+        unread_(history_, file.loaded.layout),
+        verdict_(file.verdict),
+        settings_(file.settings),
+        context_{.model = verdict_.model,
+                 .initial = file.options.initial,
+                 .has_capacity = file.options.capacity.has_value(),
+                 .checks_answers = file.options.returns != Returns::ignored || settings_.given("model-program")} {}
 
   [[nodiscard]] Result<std::string> refuse() const {
     if (verdict_.kind != VerdictKind::invalid && unread_.columns().empty()) return std::string();
@@ -95,7 +118,7 @@ class Guesses {
     // Only a possible refusal casts doubt on the events of Jepsen and Faultline. Only a status does on
     // operations that a program defines.
     const bool is_native = is_complete && !unread_.layout().is_mapped;
-    OtherReading open, settled;
+    FieldReading open, settled;
     for (OutcomeWord& word : outcome_words(unread_, {}, context_)) {
       if (word.outcome == mapped::Role::ok) continue;
       const bool is_status =
@@ -123,23 +146,27 @@ class Guesses {
   }
 
  private:
-  [[nodiscard]] VerdictKind verdict_with(const OtherReading& reading) const {
-    if (settings_.given("model-program")) {
-      const auto checked =
-          model::check(settings_.text("model-program"), read_otherwise(unread_, reading), options_, false);
-      return checked ? searched(checked.value().verdict) : VerdictKind::unknown;
-    }
-    return check_briefly(read_otherwise(unread_, reading), verdict_.model, options_, verdict_.cost.configurations);
+  [[nodiscard]] VerdictKind verdict_with(const FieldReading& reading) const {
+    return file_.verdict_on(read_otherwise(unread_, reading));
   }
 
-  // A pass must survive if any one of the words means a refusal, and if all do.
-  [[nodiscard]] Result<std::string> weigh_pass(OtherReading all) const {
+  // A pass must survive if a field that is named like a key is one, if any one of the words means a refusal, and if all do.
+  [[nodiscard]] Result<std::string> weigh_pass(FieldReading all) const {
     constexpr std::string_view as_read = "the history passes as it was read";
+    const bool may_lack_key = verdict_.model != transactions_model && !settings_.given("model-program") &&
+                              !file_.loaded.is_of_run &&
+                              std::ranges::any_of(std::views::keys(unread_.columns()), names_an_object);
+    for (const Places& places : may_lack_key ? possible_keys(unread_) : std::vector<Places>()) {
+      const FieldReading keyed{.places = places};
+      if (places.key.size() == 1 && names_an_object(places.key[0]) && verdict_with(keyed) != VerdictKind::valid)
+        return refusal(keyed, as_read);
+    }
     std::erase_if(all.words, [](const OutcomeWord& word) { return !word.may_be_refusal; });
     std::ranges::stable_sort(all.words, {}, [](const OutcomeWord& word) { return word.operations.size(); });
     for (OutcomeWord& word : all.words) {
-      word.outcome = mapped::Role::fail;
-      if (const OtherReading one{.words = {word}}; verdict_with(one) != VerdictKind::valid)
+      const bool denies_swap = word.f == "cas" && word.value == Value(false) && names_a_swap(word.path);
+      word.outcome = denies_swap ? mapped::Role::mismatch : mapped::Role::fail;
+      if (const FieldReading one{.words = {word}}; verdict_with(one) != VerdictKind::valid)
         return refusal(one, as_read);
     }
     if (all.words.size() > 1 && verdict_with(all) != VerdictKind::valid) return refusal(all, as_read);
@@ -148,7 +175,7 @@ class Guesses {
 
   // An operation that may have happened allows all that a success or a failure would, so one lenient reading covers
   // every meaning of the words. The reported violation must survive it, even if the history has another one later.
-  [[nodiscard]] std::optional<OtherReading> reading_against_violation(OtherReading lenient, bool is_complete) const {
+  [[nodiscard]] std::optional<FieldReading> reading_against_violation(FieldReading lenient, bool is_complete) const {
     if (!verdict_.anomalies.empty() && !verdict_.anomalies.front().core.empty() && !verdict_.isolation &&
         !verdict_.consistency) {
       lenient.end = 0;
@@ -159,7 +186,7 @@ class Guesses {
       // It is no chance if the history stays legal for much longer than it did without the key.
       const auto later = static_cast<EventIndex>(std::min<std::uint64_t>(none, 4 * std::uint64_t{lenient.end} + 100));
       for (const Places& places : possible_keys(unread_)) {
-        OtherReading keyed{lenient.words, places, later};
+        FieldReading keyed{lenient.words, places, later};
         std::erase_if(keyed.words,
                       [&](const OutcomeWord& word) { return std::ranges::count(places.key, word.path) > 0; });
         if (verdict_with(keyed) == VerdictKind::valid) return keyed;
@@ -181,15 +208,15 @@ class Guesses {
   }
 
   // The same without the entries that it does not need, and with refusals where they are enough.
-  [[nodiscard]] OtherReading simplified(OtherReading reading) const {
+  [[nodiscard]] FieldReading simplified(FieldReading reading) const {
     constexpr std::size_t most_tried = 12;
-    const auto adopt = [&](const OtherReading& simpler) {
+    const auto adopt = [&](const FieldReading& simpler) {
       const bool passes = !entries_of(simpler).empty() && verdict_with(simpler) == VerdictKind::valid;
       if (passes) reading = simpler;
       return passes;
     };
     for (std::size_t i = std::min(reading.words.size(), most_tried); i-- > 0;) {
-      OtherReading fewer = reading, refused = reading;
+      FieldReading fewer = reading, refused = reading;
       fewer.words.erase(fewer.words.begin() + static_cast<std::ptrdiff_t>(i));
       OutcomeWord& word = refused.words[i];
       word.outcome = mapped::Role::fail;
@@ -200,13 +227,13 @@ class Guesses {
     return reading;
   }
 
-  [[nodiscard]] std::string entries_of(const OtherReading& reading) const {
+  [[nodiscard]] std::string entries_of(const FieldReading& reading) const {
     std::vector<std::string> all = reading.places.entries(unread_);
     for (const OutcomeWord& word : reading.words) all.push_back(word.entry(name_of(word.outcome)));
     return join(all, ",");
   }
 
-  [[nodiscard]] Error refusal(const OtherReading& reading, std::string_view as_read) const {
+  [[nodiscard]] Error refusal(const FieldReading& reading, std::string_view as_read) const {
     std::string question = "whether that is the key";
     EventIndex event = history_.invoked(0);
     if (!reading.words.empty()) {
@@ -221,27 +248,24 @@ class Guesses {
         proposal_text(unread_, reading.places, context_));
   }
 
+  const CheckedFile& file_;
   const History& history_;
   const FileFields unread_;
   const Verdict& verdict_;
   const Settings& settings_;
-  const CheckOptions options_;
   const OutcomeContext context_;
 };
 
 }  // namespace
 
-Result<std::string> refuse_guesses(const Loaded& loaded, const Verdict& verdict, const Settings& settings,
-                                   const Limits& limits) {
+Result<std::string> refuse_guesses(const CheckedFile& file) {
+  const auto& [loaded, history, verdict, settings, options] = file;
   if (verdict.kind == VerdictKind::unknown && !untested(verdict)) return std::string();
   const std::string level = settings.text("consistency");
-  const auto holds = [](const std::string& text, std::string_view part) {
-    return text.find(part) != std::string::npos;
-  };
   const bool needs_clients = verdict.model == transactions_model
-                                 ? holds(level, "session") || holds(level, "causal")
+                                 ? level.contains("session") || level.contains("causal")
                                  : !level.empty() && level != consistency_levels[0] && level != "eventual";
-  if (needs_clients && std::ranges::count(loaded.read.remarks, "no-clients", &Remark::kind) > 0) {
+  if (needs_clients && file.remark("no-clients") != nullptr) {
     return Error::bad_input(
         fmt::format("the level {} depends on which client did what, but the file names no clients", level),
         fmt::format("name their field with {}, or check linearizability", fields_with(settings, "process=PATH")));
@@ -251,7 +275,7 @@ Result<std::string> refuse_guesses(const Loaded& loaded, const Verdict& verdict,
   // The properties of a program are given every field.
   if (verdict.engine == properties_engine) return std::string();
   if (verdict.model == mvcc_model || !has_other_readings) return std::string();
-  return Guesses(loaded, verdict, settings, limits).refuse();
+  return Guesses(file).refuse();
 }
 
 Error with_complete_mapping(Error error, const History& history, const mapped::Layout& layout) {

@@ -4,11 +4,16 @@
 #include <optional>
 
 #include "adapters/run/model_program/process.hpp"
+#include "check/initial_by_key.hpp"
 
 namespace faultline::cli {
 namespace {
 
-bool suits_model(Inference inference, const std::string& model) {
+bool suits_model(Inference inference, const std::string& model, const std::string& level) {
+  if (inference == Inference::register_invocations) {
+    const bool ignores_time = level == "sequential" || level == "causal" || level == "session";
+    return ignores_time && (model == "auto" || is_register_model(model));
+  }
   if (inference == Inference::versions) return model == "auto" || model == "register" || model == "cas-register";
   if (inference == Inference::invocations) return model == "auto" || model == transactions_model;
   if (inference == Inference::keys_in_values) return model != "multi-register" && model != mvcc_model;
@@ -26,8 +31,9 @@ bool suits_program(Inference inference, const ProgramAbilities& program) {
 
 }  // namespace
 
-InferenceFilter inferences_for(const std::string& model, const std::string& program, Duration time_limit) {
-  if (program.empty()) return [model](Inference inference) { return suits_model(inference, model); };
+InferenceFilter inferences_for(const std::string& model, const std::string& level, const std::string& program,
+                               Duration time_limit) {
+  if (program.empty()) return [model, level](Inference inference) { return suits_model(inference, model, level); };
   return [program, time_limit, known = std::make_shared<std::optional<ProgramAbilities>>()](Inference inference) {
     if (!*known) {
       // A program that does not start is reported by the check.

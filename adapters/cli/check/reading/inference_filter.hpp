@@ -7,7 +7,8 @@
 
 namespace faultline::cli {
 
-// `model` is a canonical name or "auto". `program` is the command of a model program that defines the model, or empty.
-InferenceFilter inferences_for(const std::string& model, const std::string& program, Duration time_limit);
+// `model` is a canonical name or "auto", and `level` may be empty. `program` is the command of a model program that defines the model, or empty.
+InferenceFilter inferences_for(const std::string& model, const std::string& level, const std::string& program,
+                               Duration time_limit);
 
 }  // namespace faultline::cli

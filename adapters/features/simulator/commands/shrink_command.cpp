@@ -10,8 +10,7 @@
 #include "adapters/cli/check/checking.hpp"
 #include "adapters/cli/check/judge.hpp"
 #include "adapters/cli/check/model_option.hpp"
-#include "adapters/cli/check/reading/guesses.hpp"
-#include "adapters/cli/check/reading/misreading.hpp"
+#include "adapters/cli/check/reading/other_readings.hpp"
 #include "adapters/cli/check/store_directory.hpp"
 #include "adapters/options/output_options.hpp"
 #include "adapters/options/units.hpp"
@@ -140,28 +139,23 @@ int shrink_command(const Settings& given, Console& console, const std::function<
   if (!source) return fail(source.error(), console);
   if (auto may_write = check_output(source.value().out, Output::minimal_history, given); !may_write)
     return fail(may_write.error(), console);
-  Settings settings = settings_of_model(source.value().settings);
+  const Settings settings = settings_of_model(source.value().settings);
   const Stopwatch since;
   const Limits limits = limits_of(settings, "time-limit", since);
   auto loaded = load({source.value().history}, settings, limits, console);
   if (!loaded) return fail(loaded.error(), console);
-  const auto& [read, model, unfinished, layout] = loaded.value();
-  settings = with_meaning_of_nil(std::move(settings), model);
-  CheckOptions options = check_options(settings, read.format);
+  const auto& [read, model, unfinished, layout, is_of_run] = loaded.value();
+  CheckOptions options = check_options(settings);
   options.explain_limit = Duration::max();  // the time limit is all for this
   auto judged = unfinished.empty() ? judge(read.history, model, std::move(options), limits, false, console,
                                            settings.text("model-program"))
                                    : Judgement{.verdict = unread(loaded.value())};
   if (!judged) return fail(in_file(source.value().history, judged.error()), console);
-  if (const auto ambiguous = refuse_ambiguous_pairs(read, judged.value().verdict, settings, limits); !ambiguous)
-    return fail(in_file(source.value().history, ambiguous.error()), console);
-  if (const auto doubtful = refuse_doubtful_pass(loaded.value(), judged.value().verdict, settings, limits); !doubtful)
-    return fail(in_file(source.value().history, doubtful.error()), console);
-  if (const auto guessed = refuse_guesses(loaded.value(), judged.value().verdict, settings, limits); !guessed)
-    return fail(in_file(source.value().history, guessed.error()), console);
+  if (const auto sure = question_reading(loaded.value(), judged.value().verdict, settings, limits); !sure)
+    return fail(in_file(source.value().history, sure.error()), console);
 
   ReportInput input{.history = &read.history, .source = source.value().history};
-  input.model_options = meaning_of_native(settings, read.format);
+  input.model_options = meaning_of_native(settings);
   input.time_limit = limits.time;
   input.memory_limit = limits.memory;
   input.verdict = std::move(judged.value().verdict);

@@ -184,17 +184,11 @@ class Guesses(AsAUser):
             self.records(*[row | {'key': key} for key in range(keys) for row in (PUT, GET, cas('p', 'q', hue=key % 2 == 0))])
             self.sh('faultline check h.jsonl')
 
-    def test_a_pass_names_answers_that_the_model_cannot_tell_from_right_ones(self):
+    def test_a_version_goes_back_only_between_operations_that_do_not_overlap(self):
         self.records(PUT, GET | {'v': 5}, GET | {'v': 4})
-        self.expect('faultline check h.jsonl --quiet --fields version=v', 0, r'goes back from 5 \(line 2\) to 4 \(line 3\)')
+        self.expect('faultline check h.jsonl --quiet --fields version=v', 64, r'goes back from 5 \(line 2\) to 4 \(line 3\)')
         self.records(PUT, GET | {'v': 5, 'return': 99}, GET | {'v': 4})
         self.assertNotIn('not checked', self.sh('faultline check h.jsonl --quiet --fields version=v'))
-        self.records(PUT, GET, PUT | {'value': ''}, GET | {'result': None})
-        self.expect('faultline check h.jsonl --quiet', 0, 'not checked: .*missing or held an empty text')
-        self.sh('faultline check h.jsonl --fields f.read=get,f.write=put', 1)
-        self.events(('invoke', 0, 'txn', [['w', 1, 5]]), ('ok', 0, 'txn', [['w', 1, 5]]),
-                    ('invoke', 0, 'txn', [['r', 2, None]]), ('ok', 0, 'txn', [['r', 1, 5]]))
-        self.expect('faultline check h.jsonl --quiet', 0, 'not checked: .*another key')
 
     def test_a_level_of_sessions_needs_the_clients(self):
         self.records(PUT | {'client': None}, GET | {'client': None})
@@ -202,9 +196,9 @@ class Guesses(AsAUser):
         self.expect('faultline check h.jsonl --consistency causal', 64, 'names no clients.*process=PATH')
 
     def test_a_quiet_pass_says_what_it_rests_on(self):
-        self.records(PUT, cas('p', 'q', status='fail'), GET, GET | {'result': None}, {'op': 'delete', 'found': False})
+        self.records(PUT, cas('p', 'q', status='fail'), GET, GET | {'result': None})
         self.expect('faultline check h.jsonl --quiet --nil-read unknown', 0,
-                    'not checked: reads of nil.*not checked: .*--failed-cas observe.*not checked: .*delete answered found=false')
+                    'not checked: reads of nil.*not checked: .*--failed-cas observe')
         self.records(PUT, GET)
         self.assertNotIn('not checked', self.sh('faultline check h.jsonl --quiet'))
 

@@ -52,6 +52,7 @@ WRITE_SKEW = (event('invoke', 'txn', '[[:r 1 nil] [:append 2 1]]') + event('invo
               event('ok', 'txn', '[[:r 1 []] [:append 2 1]]') + event('ok', 'txn', '[[:r 2 []] [:append 1 1]]', 1) +
               call('txn', '[[:r 1 nil] [:r 2 nil]]', '[[:r 1 [1]] [:r 2 [1]]]'))
 QUEUED = call('enqueue', '1') + call('enqueue', '2')
+TWO_LOCKS = call('acquire', ':a') + call('acquire', ':b', process=1)
 PROGRAM = '''import json, sys
 for line in sys.stdin:
     q = json.loads(line)
@@ -72,7 +73,7 @@ ABOUT_FIELDS = [
     Hint(events(*((*row, {'k': 1}) for row in PLAIN)), 'read the file with @; if it is right as it is', 0),
     Hint(events(*((*row, {'k': 1}) for row in PLAIN)), 'if it is right as it is, with @', 0),
     Hint(UNNAMED_RESULT, 'read the file with @', 0),
-    Hint(UNNAMED_RESULT, 'if it is right as it is, with @', 1, '--nil-read value'),
+    Hint(UNNAMED_RESULT, 'if it is right as it is, with @', 1),
     Hint(WRAPPED, 'read the file with @', 0),
     Hint(WRAPPED, 'if it is right as it is, with @', 1),
     Hint(FLAT_CAS, r'if that is \[key from to\], read the file with @', 0),
@@ -118,15 +119,16 @@ ABOUT_OUTCOMES = [
     Hint(ODD_ERROR, 'if so, pass @', 1),
     Hint(ODD_ERROR, 'if not, pass @', 0),
     Hint(records(get('', found=True), put('a'), get('a')), 'if the flag means something else, pass @', 0, fills={'FLAG': 'found'}),
-    Hint(WRITTEN + read('1', more=', :found false'), 'for reads, pass @', 1),
+    Hint(WRITTEN + read('1', more=', :found false'), 'if so, pass @', 1),
+    Hint(WRITTEN + read('1', more=', :found false'), 'if not, pass @', 0),
     Hint(records(put('a', status='ok'), put('b', status='failed'), get('b', status='ok')), 'read them as info with @', 0,
          '--fields call=call,return=return,process=client,f=op,key=key,value=value,result=result,status=status'),
     Hint(WRITTEN + call('cas', '[1 2]', kind='fail'), 'if that is why they failed, pass @', 1),
-    Hint(WRITTEN + read('nil'), r'any value \(1\); @', 1),
-    Hint(WRITTEN + read('nil'), 'which is a violation with @', 1),
-    Hint(WRITTEN + read('nil'), 'in EDN a read of nil matches any value; @', 1, '--fields f.read=read'),
-    Hint(events(('invoke', 0, 'add', 1), ('ok', 0, 'add', 1), ('invoke', 0, 'read', None), ('ok', 0, 'read', None), *PLAIN[2:]),
-         'a value that is not known, pass @', 0),
+    Hint(WRITTEN + read('nil'), r'any value \(1\); @', 1, '--nil-read unknown'),
+    Hint(WRITTEN + call('cas', '[1 2]', kind='fail', more=', :error :nope'), 'if so, pass @', 1),
+    Hint(call('write', '{:x 1}') + call('read', '{:x nil}', '{:x 1}') + read('nil'), 'a value that is not known, pass @', 0),
+    Hint(call('txn', '[[:w 1 1] [:w 2 1]]') + call('txn', '[[:r 1 nil] [:r 2 nil]]', '[[:r 1 1]]'), 'such reads unchecked, pass @', 0),
+    Hint(call('get') + call('put', '"v"') + call('delete') + call('get', result='""'), 'if both stand for a missing key, pass @', 0),
 ]
 
 ABOUT_MODELS = [
@@ -144,7 +146,10 @@ ABOUT_MODELS = [
          removes='--least-first'),
     Hint(TOTALS, 'if the answers are the new totals, pass @', 1),
     Hint(WRITTEN + call('delete', result='true') * 2, 'whether or not the key was there, pass @', 0),
-    Hint(QUEUED + call('dequeue', kind='fail', more=', :error :empty') + call('dequeue', result='1'), 'what empty means, pass @', 1),
+    Hint(QUEUED + call('dequeue', kind='fail') + call('dequeue', result='1'), 'what fail means, pass @', 1),
+    Hint(TWO_LOCKS, 'If the value names the lock, pass @: then', 0),
+    Hint(TWO_LOCKS + call('release', ':a', process=1), 'if the value names the lock, pass @;', 0),
+    Hint(call('add', '3') + call('add', '4') + call('fetch_add', '1', '7'), 'if they return nothing, pass @', 0),
     Hint(call('cas', '[5 2]', 'false') + read('1'), 'such as no error, pass @', 1, '--initial 1'),
     Hint(TOTALS, 'if they are no totals, pass @', 0),
     Hint(SAME_VERSION, 'needs the current version, pass @', 1),
@@ -154,7 +159,8 @@ ABOUT_MODELS = [
          'two different changes.*to check the values alone, pass @', 0),
     Hint(call('write', '[7 [nil 3]]', '[7 [1 3]]') + call('write', '[7 [nil 4]]', '[7 [2 4]]') + call('read', '[7 [nil nil]]', '[7 [1 4]]'),
          'two different changes.*to check the values alone, pass @', 0),
-    Hint(call('add', '1') + call('remove', '1') + read('#{1}'), 'belong in the final reads.*?; @', 1, '--model set-full'),
+    Hint(call('transfer', '{:from 0 :to 1 :amount 1}') + read('{0 4 1 1}') * 2, 'from the first read; @', 1, '--model bank-total', {'gives': '6'}),
+    Hint(call('add', '1') + call('remove', '1', process=1) + read('#{1}'), 'belong in the final reads.*?; @', 1, '--model set-full'),
     Hint(WRITE_SKEW, 'To check the former, use @', 0, '--consistency repeatable-read'),
     Hint(call('txn', '[[:w 1 1]]') * 2 + call('txn', '[[:r 1 nil]]', '[[:r 1 1]]'), 'write each value to a key once, or use @', 0, '--model txn'),
     Hint(event('ok', 'txn', '[[:append 1 1]]') + event('ok', 'txn', '[[:r 1 [1]]]'), 'name a level that does not, as in @', 0),

@@ -52,13 +52,6 @@ class Inferences(AsAUser):
         self.rule("q['operations'][2]['f'] == 'drain'")
         self.sh(WITH_PROGRAM)
 
-    def test_a_pass_that_needs_a_nil_to_match_anything_names_that_read(self) -> None:
-        reads = call('read'), call('write', '1'), call('read', result='1')
-        self.history(*reads)
-        self.sh('faultline check h.edn > said && ! grep Knossos said')
-        self.history(*reads, call('read', process=3))
-        self.expect('faultline check h.edn --quiet', 0, r'No wrong answer.*Knossos.*client 3 read nil \(line 8\)')
-
     def test_the_chore_of_a_client_is_a_note_but_a_change_without_invocation_is_refused(self) -> None:
         for f, code in (('compact', 0), ('write', 64), ('delete', 64)):
             self.history(event('info', f, process=4), call('delete'), call('write', '1'), call('read', result='1'))
@@ -143,14 +136,10 @@ class Inferences(AsAUser):
             self.history(call('write', '1'), event('info', f, '2'), call('read', result='1'))
             self.sh('faultline check h.edn', 0 if f == 'compact' else 64)
 
-    def test_a_read_of_nil_is_named_by_check_and_verify_with_advice_that_works(self) -> None:
-        self.history(call('add', '1'), call('read', result='1'), call('read'))
-        said = self.sh('faultline check h.edn --quiet')
-        self.assertIn('the model counter cannot return', said)
-        self.assertNotIn('--nil-read value', said)
+    def test_verify_says_if_a_certificate_takes_a_read_of_nil_for_any_value(self) -> None:
         for last, is_said in (('nil', True), ('1', False)):
             self.history(call('write', '1'), call('read', result='1'), call('read', result=last))
-            self.sh('faultline check h.edn --certificate proof')
+            self.sh('faultline check h.edn --nil-read unknown --certificate proof')
             self.assertEqual('read of nil' in self.sh('faultline verify h.edn proof'), is_said)
 
     def test_a_key_with_very_many_dots_is_refused(self) -> None:

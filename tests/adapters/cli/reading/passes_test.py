@@ -40,7 +40,7 @@ class Passes(AsAUser):
                 ('client,call,return,op,value\n3,1,4,put,a\n3,4,7,put,b\n3,7,9,get,a\n', '', 'input: an operation began at the very time'),
                 (WRITTEN + '{"type":"invoke","proc', '', 'input: .*last line'),
                 (call('write', '1', ':done') + read('1'), '', 'not checked: 1 write was answered :done'),
-                (call('add', '1') + call('remove', '1') + read('#{1}'), '--model g-set', 'not checked: whether elements that were both'),
+                (call('add', '1') + call('remove', '1', process=1) + read('#{1}'), '--model g-set', 'not checked: whether elements that were both'),
                 (call('txn', '[[:append 1 1]]') + call('txn', '[[:append 1 2]]', process=1) + call('txn', '[[:r 1 nil]]', '[[:r 1 [1]]]', process=2),
                  '--consistency serializable', 'not checked: durability: 1 acknowledged append')):
             self.write('h', history)

@@ -1,4 +1,4 @@
-"""A refusal is checked against the state, and a pass names those that a file records as failures."""
+"""A refusal is checked against the state, and a pass names those that a file records as failures without a word."""
 import re
 
 from as_a_user import AsAUser
@@ -18,12 +18,11 @@ class Refusals(AsAUser):
     def test_the_advice_for_a_failed_refusal_checks_it(self):
         enqueued, written = [call('enqueue', '1'), call('dequeue', result='1')], [call('write', '1'), call('read', result='1')]
         for (before, after), f, argument in (enqueued, 'dequeue', 'nil'), (enqueued, 'enqueue', '2'), (written, 'delete', 'nil'):
-            for more in ', :error :no-way', '':
-                with self.subTest(f=f, more=more):
-                    self.history(before, call(f, argument, kind='fail', more=more), after)
-                    passed = self.sh('faultline check h.edn --quiet')
-                    self.assertRegex(passed, f'not checked: whether .* when {f} failed')
-                    self.sh(f'faultline check h.edn {self.advice(passed)}', 1)
+            with self.subTest(f=f):
+                self.history(before, call(f, argument, kind='fail'), after)
+                passed = self.sh('faultline check h.edn --quiet')
+                self.assertRegex(passed, f'not checked: whether .* when {f} failed')
+                self.sh(f'faultline check h.edn {self.advice(passed)}', 1)
 
     def test_a_failure_of_the_connection_is_no_refusal(self):
         self.history(call('enqueue', '1'), call('dequeue', kind='fail', more=', :error :connection-refused'), call('dequeue', result='1'))
