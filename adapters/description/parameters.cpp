@@ -68,6 +68,7 @@ Result<void> choose(std::vector<Parameter>& parameters, const std::string& name,
     return refuse("the description has no such parameter",
                   names.empty() ? "declare it under [parameters]" : instead_of(name, names));
   }
+  if (!parameter->variable.empty() && value == "<" + parameter->variable + ">") return {};
   if (!parameter->variable.empty())
     return refuse("it is a secret, and the run would record it", "set the variable " + parameter->variable);
   if (!allows(*parameter, live::reveal_secrets(value)))

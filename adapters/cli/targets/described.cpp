@@ -70,6 +70,17 @@ Result<void> settle_actions(Settings& settings, const systems::Description& syst
 }
 
 // The run records every value, so that a changed default does not change its replay.
+// The variable may be unset. A run stores its name if it was set, so that a replay can ask for it.
+Result<void> settle_secret_parameter(Settings& settings, const systems::Parameter& parameter) {
+  if (std::getenv(parameter.variable.c_str()) != nullptr) {
+    settings.set_parameter(parameter.name, "<" + parameter.variable + ">");
+  } else if (settings.parameters().contains(parameter.name)) {
+    return Error::bad_input("this run needs a secret that was not stored with it: the parameter " + parameter.name,
+                            "set the environment variable " + parameter.variable);
+  }
+  return {};
+}
+
 Result<void> settle_parameters(Settings& settings, const systems::Description& system) {
   for (const systems::Parameter& parameter : system.parameters) {
     if (settings.is_option_set_by_key(parameter.name)) {
@@ -77,11 +88,14 @@ Result<void> settle_parameters(Settings& settings, const systems::Description& s
           fmt::format("--set {}: that is both an option and a parameter of {}", parameter.name, system.name),
           fmt::format("write --{0} for the option, or --set parameters.{0}=VALUE", parameter.name));
     }
+    if (!parameter.variable.empty()) {
+      if (auto known = settle_secret_parameter(settings, parameter); !known) return known;
+      continue;
+    }
     // A replay finds the default in the description again, and need not ask for a secret in it.
     const bool is_usual = !settings.parameters().contains(parameter.name);
     const bool has_secret = concealed_value("parameters." + parameter.name, parameter.value) != parameter.value;
-    if (parameter.variable.empty() && !(is_usual && has_secret))
-      settings.set_parameter(parameter.name, parameter.value);
+    if (!is_usual || !has_secret) settings.set_parameter(parameter.name, parameter.value);
   }
   return {};
 }

@@ -92,6 +92,12 @@ class Files(AsAUser):
             self.expect_refusal(f'faultline check --{option} a.jsonl h.jsonl', 'not an earlier output')
             self.expect_refusal(f'faultline check failed --{option} failed/history.jsonl', 'not an earlier output')
 
+    def test_a_bundle_that_is_replaced_keeps_the_files_that_were_added_to_it(self):
+        self.fail_a_run()
+        self.sh('faultline bundle failed; echo MINE >finding/notes.txt')
+        self.expect_refusal('faultline bundle failed', 'add --replace')
+        self.sh('faultline bundle failed --replace; grep MINE finding/notes.txt')
+
     def test_standard_output_is_appended_to_and_not_replaced(self):
         self.sh('faultline check h.jsonl --minimal /dev/fd/1 >>said', 1)
         self.assertRegex(self.read('said'), r'(?s)^{"index":0,.*Not linearizable')

@@ -61,6 +61,16 @@ class Secrets(AsAUser):
         self.publish('replay out/regressions --tries 1 --out out/replays', 1)
         self.expect_no_leak()
 
+    def test_a_replay_asks_for_the_variable_of_a_parameter_only_if_the_run_had_it(self):
+        self.edit('store/system.toml', 'extra = "none"', 'extra = { environment = "LICENCE" }')
+        run = 'faultline run --system store --online --time-limit 5m'
+        self.sh(f'LICENCE=Licence5ecret {run}', 1)
+        self.expect('faultline replay runs/latest', 64, 'the parameter extra set the environment variable LICENCE$')
+        self.sh('faultline bundle runs/latest; test -s finding/system/system.toml')
+        self.expect('LICENCE=x faultline replay finding', 1, 'secrets in .* are asterisks')
+        self.sh(run, 1)
+        self.sh('faultline replay runs/latest', 1)
+
     def test_nothing_of_a_campaign_or_its_merged_result_has_a_secret(self):
         self.environment['EXPECTED_ARGUMENT'] = '--password=Param5ecret'
         self.write('c.toml', CAMPAIGN)

@@ -78,6 +78,9 @@ Result<bool> choose_tested_system(Settings& run, const fs::path& source, const S
   bool has_changed = has_other_binary || !asked.deferred_keys().empty() || has_other_timing;
   if (runs_copy) {
     console.note("system: the bundle's copy, as it was when the finding was made; --system names your current one");
+    if (const auto copy = read_file(run.description_path()); copy && copy.value().contains("****"))
+      console.note("the secrets in " + harmless_line(run.description_path()) +
+                   " are asterisks; if the nodes need the real ones, put them back");
   } else if (run.is_described()) {
     console.note("system: " + harmless_line(path_from_here(run.description_path())));
     has_changed = note_changed_files(before_set, source, console) || has_changed;

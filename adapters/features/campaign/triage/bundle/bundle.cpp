@@ -1,10 +1,12 @@
 #include "bundle.hpp"
 
 #include <faultline/formats.hpp>
+#include <faultline/systems/record.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
 
+#include "adapters/live/message_log.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/system.hpp"
 #include "adapters/run/model_program/command.hpp"
@@ -173,6 +175,22 @@ Result<Bundle> write_account(const Reproducer& source, const Bundler& bundler, c
   return Bundle{finding, faults.value(), steps};
 }
 
+// A bundle is where users add their notes. Some names belong to a bundle although not each one has them.
+void keep_added_files(const fs::path& old, const fs::path& out) {
+  std::vector<std::string_view> optional{
+      "minimal.jsonl",      "certificate.json",          "clock.json", "console.log", "system", "nodes", "clients",
+      systems::record_file, runner::given_schedule_file, finding_file};
+  optional.insert(optional.end(), std::begin(live::message_files), std::end(live::message_files));
+  std::error_code error, ignored;
+  std::vector<fs::path> names;
+  for (fs::directory_iterator at(old, error), end; !error && at != end; at.increment(error))
+    names.push_back(at->path().filename());
+  for (const fs::path& name : names) {
+    if (!std::ranges::contains(optional, std::string_view(name.native())) && !fs::exists(out / name, ignored))
+      fs::rename(old / name, out / name, ignored);
+  }
+}
+
 // What was at `out` is removed only once the new bundle stands in its place.
 Result<void> put_in_place(const fs::path& copy, const fs::path& out) {
   const fs::path old = copy.string() + ".old";
@@ -183,6 +201,7 @@ Result<void> put_in_place(const fs::path& copy, const fs::path& out) {
     fs::rename(old, out, ignored);
     return Error::environment(fmt::format("{}: cannot replace it: {}", out.string(), error.message()));
   }
+  keep_added_files(old, out);
   fs::remove_all(old, ignored);
   return {};
 }
@@ -200,7 +219,9 @@ Result<Bundle> write_bundle(const BundleRequest& request, Progress& console) {
   std::error_code ignored;
   const bool is_taken = fs::exists(out, ignored) && !(fs::is_directory(out, ignored) && fs::is_empty(out, ignored));
   if (is_taken && !(request.replaces && is_bundle(out)))
-    return Error::bad_input(out.string() + " already exists", "name another directory with --out");
+    return Error::bad_input(
+        out.string() + " already exists",
+        is_bundle(out) ? "add --replace, or name another directory with --out" : "name another directory with --out");
   // With --replace it is written beside its place, so that `out` is never half a bundle.
   const fs::path place = (fs::weakly_canonical(fs::absolute(out), ignored) / "").parent_path();
   const fs::path copy = request.replaces ? place.parent_path() / fmt::format(".bundle-{:x}", random_seed()) : out;
