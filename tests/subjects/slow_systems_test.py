@@ -50,7 +50,7 @@ class SlowSystems(Rows):
         self.shows(self.deposes_leaders('length=failover', ''), ABANDONED_FOLLOWER)
 
     def nats_row(self, issue):
-        self.environment['PATH'] = f'{self.directory_of("nats-2.15.4")}:{self.environment["PATH"]}'
+        self.environment['PATH'] = f'{self.directory_of("nats-2.15.3")}:{self.environment["PATH"]}'
         return 'faultline run --target nats --seed 1 ' + re.search(rf'issue {issue}\) \| `(.*?)`', (ROOT / 'docs/results/documented-anomalies.md').read_text())[1]
 
     def test_nats_serves_a_replica_that_has_lost_messages_of_a_damaged_block(self):
