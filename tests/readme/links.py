@@ -27,7 +27,7 @@ def problems(root: Path, is_source: bool) -> list[str]:
             file, _, anchor = link.partition('#')
             target = (page.parent / file).resolve() if file else page
             linked |= {target} - {page}
-            if target != pages[0] and not target.is_relative_to(root / 'docs'):
+            if target not in (pages[0], root / 'CHANGELOG.md') and not target.is_relative_to(root / 'docs'):
                 found.append(f'{page}: {link} leaves the manual, and would be dead in the package')
             elif not target.is_file() or (anchor and anchor not in anchors(target)):
                 found.append(f'{page}: {link} does not exist')
