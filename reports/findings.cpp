@@ -185,7 +185,9 @@ std::string probe_hint(const ReportInput& input) {
   const History& history = *input.history;
   // A single server has no roles, and an exact run has its failure trace.
   if (input.run && (input.run->nodes == 1 || input.run->exact_repeat)) return {};
-  if (!input.run && system_events(history).empty()) return {};  // Another tool has recorded it.
+  // Another tool's history has no description, and its faults name no kind.
+  const auto is_own_fault = [&](EventIndex note) { return history.value(note).get("kind").is_string(); };
+  if (!input.run && std::ranges::none_of(history.notes(), is_own_fault)) return {};
   // No status probe is used on a running cluster.
   if (input.run && input.run->was_running) return {};
   if (!caveat(input).empty() || !system_events(history, SystemEvent::Kind::status).empty()) return {};
