@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "call_observer.hpp"
 #include "history/recording/null_argument.hpp"
 
 namespace faultline {
@@ -41,9 +42,11 @@ void HistoryRecorder::Client::invoke(std::string_view f, Value input, Value key)
   FL_ASSERT(!is_calling() && "a client makes one call at a time: give each thread a client of its own");
   entries_.push_back({.f = std::string(f), .key = std::move(key), .value = std::move(input), .time = recorder_.now()});
   entries_.back().number = take_number(recorder_.events_);
+  if (detail::call_observer != nullptr) detail::call_observer(true);
 }
 
 void HistoryRecorder::Client::complete(EventType type, Value value) {
+  if (detail::call_observer != nullptr) detail::call_observer(false);
   const Instant time = recorder_.now();
   const std::uint64_t number = take_number(recorder_.events_);
   FL_ASSERT(is_calling() && "a completion needs an invocation");

@@ -107,8 +107,9 @@ std::optional<History> ScenarioPlayer::play(unsigned length) {
   // A stalled thread keeps its core, so the others need theirs.
   const bool may_stall =
       stall_.is_possible() && seats_.size() > 1 && (cores_.empty() || seats_.size() <= cores_.size());
-  stalled_seat_ = may_stall && rng_.chance(0.5) ? std::optional(rng_.below(seats_.size())) : std::nullopt;
-  if (stalled_seat_) stall_.prepare(static_cast<unsigned>(seats_.size() - 1), rng_);
+  stalled_seat_ = may_stall && rng_.chance(0.75) ? std::optional(rng_.below(seats_.size())) : std::nullopt;
+  if (stalled_seat_)
+    stall_.prepare(static_cast<unsigned>(seats_.size() - 1), seats_[*stalled_seat_].steps.size(), rng_);
   perform(own, before);
   if (!meet()) return std::nullopt;
   race(leaders_seat_);

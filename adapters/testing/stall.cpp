@@ -5,6 +5,8 @@
 #include <mutex>
 #include <thread>
 
+#include "call_observer.hpp"
+
 namespace faultline::detail {
 namespace {
 
@@ -60,14 +62,30 @@ void Stall::on_signal(int) {
   for (const auto end = Clock::now() + longest; stall->running_.load(unordered) > 0 && Clock::now() < end;) continue;
 }
 
-void Stall::prepare(unsigned others, Rng& rng) {
-  constexpr Clock::duration least = std::chrono::nanoseconds(100), most = std::chrono::microseconds(100);
-  if (phase_.load(unordered) == Phase::finished && hit_.load(unordered) != Phase::calling) {
-    const bool was_early = hit_.load(unordered) == Phase::waiting;
-    latency_ = std::clamp(was_early ? latency_ - latency_ / 64 : latency_ + latency_ / 64, least, most);
+void Stall::on_call(bool begins) {
+  Stall& stall = *stall_of_thread.load(unordered);
+  if (!begins) {
+    if (stall.phase_.load(unordered) == Phase::absent) return;
+    stall.phase_.store(Phase::finished, unordered);
+    call_observer = nullptr;
+    return;
   }
-  // The spread lets the signal reach every call, even where it always takes the same time.
-  delay_ = latency_ - Clock::duration(rng.below(static_cast<std::uint64_t>(latency_.count() / 8 + 1)));
+  if (stall.calls_before_-- != 0) return;
+  stall.phase_.store(Phase::waiting, std::memory_order_release);
+  spin_until([&] { return stall.is_sent_.load(unordered) || stall.is_stopped_->load(unordered); });
+  for (const auto start = Clock::now() + stall.latency_; Clock::now() < start;) continue;
+  stall.phase_.store(Phase::calling, unordered);
+}
+
+void Stall::prepare(unsigned others, std::size_t calls, Rng& rng) {
+  constexpr Clock::duration least = std::chrono::nanoseconds(500), most = std::chrono::microseconds(100);
+  if (is_sent_.load(unordered)) {
+    // After a hit the delay wanders, so that the signal reaches every part of a long call.
+    const Phase hit = hit_.load(unordered);
+    const bool was_early = hit == Phase::calling ? rng.chance(0.5) : hit == Phase::waiting;
+    latency_ = std::clamp(was_early ? latency_ - latency_ / 128 : latency_ + latency_ / 128, least, most);
+  }
+  calls_before_ = rng.below(std::max<std::size_t>(calls, 1));
   phase_.store(Phase::absent, unordered);
   hit_.store(Phase::absent, unordered);
   is_sent_.store(false, unordered);
@@ -77,13 +95,10 @@ void Stall::prepare(unsigned others, Rng& rng) {
 void Stall::suffer(const std::atomic<bool>& is_stopped, const std::function<void()>& calls) {
   stall_of_thread.store(this, unordered);
   thread_.store(::pthread_self(), unordered);
-  phase_.store(Phase::waiting, std::memory_order_release);
-  spin_until([&] { return is_sent_.load(unordered) || is_stopped.load(unordered); });
-  for (const auto start = Clock::now() + delay_; Clock::now() < start;) continue;
-  phase_.store(Phase::calling, unordered);
-  std::atomic_signal_fence(std::memory_order_seq_cst);
+  is_stopped_ = &is_stopped;
+  call_observer = on_call;
   calls();
-  std::atomic_signal_fence(std::memory_order_seq_cst);
+  call_observer = nullptr;
   stall_of_thread.store(nullptr, unordered);
   phase_.store(Phase::finished, unordered);
 }
@@ -91,9 +106,10 @@ void Stall::suffer(const std::atomic<bool>& is_stopped, const std::function<void
 void Stall::outrun(bool sends, const std::atomic<bool>& is_stopped, const std::function<void()>& calls) {
   if (sends) {
     spin_until([&] { return phase_.load(std::memory_order_acquire) != Phase::absent || is_stopped.load(unordered); });
-    if (is_stopped.load(unordered)) return;
-    is_sent_.store(true, unordered);
-    ::pthread_kill(thread_.load(unordered), stall_signal);
+    if (phase_.load(unordered) == Phase::waiting && !is_stopped.load(unordered)) {
+      is_sent_.store(true, unordered);
+      ::pthread_kill(thread_.load(unordered), stall_signal);
+    }
   }
   spin_until([&] {
     return phase_.load(unordered) >= Phase::stalled || hit_.load(unordered) != Phase::absent ||
