@@ -87,7 +87,8 @@ Result<void> check_file(const fs::path& file, Output kind, const std::vector<fs:
 bool is_earlier_directory(const fs::path& directory, Output kind) {
   std::error_code ignored;
   if (kind == Output::suite)
-    return contains(directory / "suite.json", R"("exit_code":)") || is_present(directory / unfinished_suite_file);
+    return (contains(directory / "suite.json", R"("schema":)") && contains(directory / "suite.json", R"("tests":)")) ||
+           is_present(directory / unfinished_suite_file);
   // A campaign creates this file first, and may be killed before it has written the header.
   const fs::path results = directory / "results.jsonl";
   const bool is_just_begun = fs::is_regular_file(results, ignored) && fs::is_empty(results, ignored) &&

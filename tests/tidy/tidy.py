@@ -13,6 +13,7 @@ import sys
 PROCESS_GROUP = 'adapters/platform/process_group.hpp'
 LIVE = ('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/live/http')
 RAFT = tuple(f'adapters/raft/{part}' for part in ('core', 'kv', 'storage', 'host', 'gateway'))
+SECRETS = ('adapters/live/secrets/secret_search.hpp', 'adapters/live/secrets/secret_variables.hpp')
 F = 'adapters/features/'
 
 # feature: the features that it needs. The core includes none of them, and only FEATURE_LIST names them all.
@@ -58,10 +59,9 @@ ROOMS = {
     'adapters/testing': (('history', 'checker', 'reports', 'adapters/platform'), False),
     'adapters/options': (('history', 'checker', 'workloads', 'nemesis', 'adapters/platform', 'adapters/etcd/row.hpp',
                           'adapters/raft/control/row.hpp', 'adapters/live/faultline/live/target_row.hpp',
-                          'adapters/live/secrets', 'adapters/description/starter_languages.hpp'), False),
+                          *SECRETS, 'adapters/description/starter_languages.hpp'), False),
     'adapters/run/model_program': (('history', 'checker', 'adapters/platform'), False),
-    'adapters/run/results': (('history', 'checker', 'reports', 'adapters/platform', 'adapters/run/model_program',
-                              'adapters/live/secrets'), False),
+    'adapters/run/results': (('history', 'checker', 'reports', 'adapters/platform', 'adapters/run/model_program', *SECRETS), False),
     'adapters/run': (('history', 'checker', 'workloads', 'nemesis', 'reports', 'adapters/platform', 'adapters/run/results',
                       'adapters/live', 'adapters/description'), False),
     'adapters/cli': (None, False),

@@ -46,7 +46,9 @@ TEST(HuntPlanner, OneClusterOfALongHuntLivesForHalfOfIt) {
   const std::string old = old_cluster_stage;
   const auto runs = later_runs(hunt_of("20m"), 16, {300});
   EXPECT_EQ(std::ranges::count(runs, old, &PlannedRun::stage), 1);
-  EXPECT_EQ(runs.front().lasts, 10min);
+  // Only the short run with clock skew comes before it.
+  EXPECT_EQ(runs[0].stage, "the default faults");
+  EXPECT_EQ(runs[1].lasts, 10min);
   EXPECT_EQ(std::ranges::count(later_runs(hunt_of("5m"), 16, {300}), old, &PlannedRun::stage), 0);
 }
 
@@ -71,7 +73,7 @@ TEST(HuntPlanner, EveryOtherRunPlaysTheSuiteUntilItIsThrough) {
     const PlannedRun run = planner.next(4min);
     sizes += run.stage == suite_stage ? run.spec.options.at("nodes") : "-";
   }
-  EXPECT_EQ(sizes, "-4-5----");
+  EXPECT_EQ(sizes, "---4-5--");
 }
 
 TEST(HuntPlanner, WithoutAProbeOneRunDecidesWhetherTestsAndWalksFollow) {
@@ -116,7 +118,7 @@ std::vector<PlannedRun> runs_of_raft(const SuiteOffer& system, std::size_t count
 TEST(HuntPlanner, ARaftGetsTheSuiteAndThenMostlyWalks) {
   std::string stages;
   for (const PlannedRun& run : runs_of_raft({}, 10)) stages += run.tests ? run.stage.front() : '-';
-  EXPECT_EQ(stages, "-swwwwww-w");
+  EXPECT_EQ(stages, "--swwwww-w");
 }
 
 TEST(HuntPlanner, EachTestOfARaftBeginsBeforeTheFirstWalk) {

@@ -6,8 +6,9 @@
 namespace faultline::cli {
 
 inline constexpr ReferenceRow environment_variables[] = {
-    {"Read by Faultline", "FAULTLINE_SECRET_…",
-     "A secret of a stored run, whose options have a reference such as `<FAULTLINE_SECRET_PASSWORD>` in its place"},
+    {"Read by Faultline", "FAULTLINE_SECRET_",
+     "The prefix of the variables with the secrets of a stored run, whose options have references such as "
+     "`<FAULTLINE_SECRET_PASSWORD>`"},
     {"Read by Faultline", "FAULTLINE_STATE",
      "The directory of the journal from which `doctor --heal` cleans up after killed runs. Default: `faultline` in "
      "`XDG_STATE_HOME`"},

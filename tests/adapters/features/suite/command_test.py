@@ -60,7 +60,7 @@ class Suite(AsAUser):
         suite = 'faultline suite --target raft --budget 1us --out out'
         for name in ('out/index.html', 'out/summary.md'):
             self.write(name, 'mine')
-            self.expect(suite, 64, f'{name}: this file is not from a suite')
+            self.expect(suite, 64, f'{name}: error: this is not an earlier output')
             self.assertEqual(self.read(name), 'mine')
             (self.folder / name).unlink()
         self.sh(suite, 2)
