@@ -6,7 +6,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-import rattler  # type: ignore[import-not-found]
+import rattler  # type: ignore[import]
 
 
 async def install(directory: str, specifications: list[str]) -> None:

@@ -1,4 +1,4 @@
-faultline_user_tests(tiers building extended suite PROGRAM /bin/false)
+faultline_user_tests(tiers building extended suite PROGRAM /nonexistent/faultline)
 
 # In a user's build, plain `ctest` runs the default tier. The others need packages and builds that only tests/run provides.
 if(FAULTLINE_IS_DEVELOPMENT_BUILD)

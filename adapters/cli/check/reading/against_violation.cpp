@@ -207,6 +207,12 @@ OtherReadings marker_words(const CheckedFile& file) {
     }
     const std::string advice = fmt::format("If {} stands for a missing value, pass {}", word.to_string(),
                                            fields_with(file.settings, "absent=" + spelt));
+    // Only this word says by itself that it may be no value.
+    if (mapped::word_of(word) == "empty") {
+      readings.push_back({.question = Error::bad_input(
+                              fmt::format("the history passes only if {} is no value", word.to_string()), advice),
+                          .history = completed_as(file.history, EventType::ok, returned_it)});
+    }
     const char* const if_unknown = may_be_unknown ? " For an unknown value, add --nil-read unknown." : "";
     readings.push_back({.note = fmt::format("{}: then the history passes.{}", advice, if_unknown),
                         .history = completed_as(file.history, EventType::ok, returned_it)});

@@ -194,6 +194,9 @@ std::string FailureWord::entry(std::string_view outcome) const {
 }
 
 bool is_about_service(const Value& error) {
+  // As in "queue unavailable: empty", the object can be unavailable while the service works.
+  if (mentions(error, {"unavailable"}) && mentions(error, {"empty", "held", "lock", "mutex", "semaphore"}))
+    return false;
   const bool is_status = mapped::usual_outcome(error) && !mentions(error, {"conflict"});
   const bool is_server_error = error.is_integer() && (error.as_integer() == 429 || error.as_integer() / 100 == 5);
   return proves_nothing(error) || is_status || is_server_error ||

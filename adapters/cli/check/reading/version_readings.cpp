@@ -52,6 +52,26 @@ std::optional<Error> version_put_twice(const CheckedFile& file) {
   return {};
 }
 
+// ErrVersion and ErrNoKey are the refusals of the model versioned-kv, and the checked model takes them for mere failures.
+std::optional<Error> refusal_at_right_version(const CheckedFile& file) {
+  for (OperationIndex o = 0; o < file.history.operation_count(); ++o) {
+    if (file.history.outcome(o) != Outcome::fail || file.f(o) != "put") continue;
+    const EventIndex completed = file.history.completed(o);
+    const std::string word = mapped::word_of(file.history.extra(completed).get("error"));
+    if (word != mapped::word_of("ErrVersion") && word != mapped::word_of("ErrNoKey")) continue;
+    const auto checked = check(file.history, "versioned-kv", file.options);
+    if (!checked || checked.value().kind == VerdictKind::valid) return {};
+    return Error::at_line(
+        file.history.line(completed),
+        fmt::format("this put was refused for its version, and the history does not pass if versions count; the model "
+                    "{} does not check them",
+                    file.verdict.model),
+        "if a put needs the current version, pass --model versioned-kv; to check the values alone, pass " +
+            fields_with(file.settings, "version=-"));
+  }
+  return {};
+}
+
 Error refuse_shared_version(const CheckedFile& file, EventIndex later, EventIndex earlier, std::int64_t version) {
   return Error::at_line(
       file.history.line(later),
@@ -149,8 +169,8 @@ OtherReadings readings_of_versions(const CheckedFile& file) {
   std::optional<Error> repeated;
   if (is_strict && file.remark("versions") != nullptr) {
     repeated = version_of_two_changes(file);
-  } else if (is_strict && is_register_model(model) && file.remark("mapping") != nullptr) {
-    repeated = version_put_twice(file);
+  } else if (is_strict && is_register_model(model) && !file.loaded.is_of_run) {
+    repeated = version_put_twice(file).or_else([&file] { return refusal_at_right_version(file); });
   }
   if (repeated) return {{std::move(*repeated)}};
   OtherReadings all;

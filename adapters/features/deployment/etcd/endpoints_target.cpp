@@ -394,7 +394,7 @@ class EndpointsTarget final : public live::RunningTarget {
   const std::string once_prefix_ = folder_ + "once/";
   std::string other_keys_;
   bool is_up_ = false;
-  live::RunMark mark_{folder_, mark_requests(folder_, [this] { return gateways_with_own_keys(); })};
+  live::RunMark mark_{folder_, mark_requests(folder_, [this] { return gateways_with_own_keys(); }, gate_)};
   members::MemberWatch watch_{*source_, [this] { return lost().has_value(); }};
   std::jthread space_watch_;
 };

@@ -1,6 +1,7 @@
 #include "mark_requests.hpp"
 
 #include "adapters/etcd/key_range.hpp"
+#include "adapters/etcd/quota.hpp"
 #include "member_source.hpp"
 
 namespace faultline::etcd {
@@ -28,10 +29,12 @@ Result<MarkReading> read_mark(const Gateway& gateway, const std::string& folder,
   return MarkReading{std::ranges::any_of(*entries, is_mark), *header->revision};
 }
 
-Result<void> write_mark(const Gateway& gateway, const std::string& folder) {
+Result<void> write_mark(const Gateway& gateway, const std::string& folder, ClientGate& gate) {
+  if (!gate.ticket()) return Error::environment(ClientGate::closed_text);
   const std::string body = fmt::format(R"({{"key":"{}","value":"{}"}})", to_base64(live::mark_key(folder)),
                                        to_base64(live::mark_value(folder)));
   const auto reply = ask_object(gateway, {"/v3/kv/put", body, true}, probe_limit);
+  if (!reply && reply.error().message.ends_with("database space exceeded")) gate.stop(space_alarm());
   return reply ? Result<void>() : reply.error();
 }
 
@@ -62,13 +65,14 @@ auto first_answer(const std::vector<Gateway>& gateways, const Ask& ask) {
 
 }  // namespace
 
-live::RunMark::Requests mark_requests(const std::string& folder, std::function<std::vector<Gateway>()> gateways) {
+live::RunMark::Requests mark_requests(const std::string& folder, std::function<std::vector<Gateway>()> gateways,
+                                      std::shared_ptr<ClientGate> gate) {
   const auto seen_at = std::make_shared<std::int64_t>(0);  // the last revision at which the mark was present
   const auto read = [=] {
     return first_answer(gateways(), [&](const Gateway& gateway) { return state_of_mark(gateway, folder, *seen_at); });
   };
   const auto write = [=] {
-    auto written = first_answer(gateways(), [&](const Gateway& gateway) { return write_mark(gateway, folder); });
+    auto written = first_answer(gateways(), [&](const Gateway& gateway) { return write_mark(gateway, folder, *gate); });
     *seen_at = 0;
     if (written) (void)read().ok();
     return written;

@@ -42,6 +42,34 @@ class Words(AsAUser):
         for entry, code in zip(entries, codes):
             self.verdict(history, code, f'{options} {entry}')
 
+    def test_versions_of_puts_and_their_refusals_are_no_silent_pass(self):
+        def put(value, version, error=None):
+            asked = {'process': 0, 'f': 'put', 'key': 'k', 'value': value}
+            return [{'type': 'invoke', **asked, 'version': version}, {'type': 'fail', **asked, 'error': error} if error else {'type': 'ok', **asked}]
+
+        def get(value, version):
+            asked = {'process': 0, 'f': 'get', 'key': 'k'}
+            return [{'type': 'invoke', **asked, 'value': None}, {'type': 'ok', **asked, 'value': value, 'version': version}]
+
+        self.verdict(lines(*put('a', 0), *put('b', 1), *get('b', 2)), 0)
+        self.follow(lines(*put('a', 0), *put('b', 0), *get('b', 1)), 'both succeeded with version 0', (1, 0))
+        self.verdict(lines(*put('a', 0), *put('b', 5, 'ErrVersion'), *get('a', 1)), 0)
+        self.follow(lines(*put('a', 0), *put('b', 1, 'ErrVersion'), *get('a', 1)), 'refused for its version', (1, 0))
+
+    def test_an_object_that_is_unavailable_may_have_refused(self):
+        def queue(*dequeued):
+            steps = [('invoke', 'enqueue', 1, {}), ('ok', 'enqueue', 1, {})]
+            for kind, value, more in dequeued:
+                steps += [('invoke', 'dequeue', None, {}), (kind, 'dequeue', value, more)]
+            return lines(*({'type': kind, 'process': 0, 'f': f, 'value': value, **more} for kind, f, value, more in steps))
+
+        taken, refused = ('ok', 1, {}), ('fail', None, {'error': 'queue unavailable: empty'})
+        self.verdict(queue(taken, refused), 0)
+        self.verdict(queue(refused, taken), 64)
+        self.verdict(queue(('fail', None, {'error': 'service unavailable'}), taken), 0)
+        self.follow(queue(taken, ('ok', 'empty', {})), 'is no value', (0,))
+        self.verdict(queue(('ok', 'empty', {}), taken), 1)
+
     def test_a_plain_refusal_is_checked(self):
         enqueued, drained = call('enqueue', '6'), call('enqueue', '6') + call('dequeue', result='6')
         locked, written = call('try_acquire', result='true'), call('write', '6') + read('6')

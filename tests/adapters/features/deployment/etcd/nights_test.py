@@ -14,7 +14,8 @@ class Nights(AsAUser):
     def test_a_campaign_does_not_resume_on_another_program(self):
         self.write('night.toml', 'name = "n"\ntargets.s = { system = "store", time-limit = "1s" }\nmatrix = { target = "s", nemesis = "none", seeds = [1] }')
         campaign = 'faultline campaign night.toml --out night'
-        self.expect(f'{campaign}; {campaign}', 0, 'already done')
+        self.sh(campaign)
+        self.expect(campaign, 64, 'say nothing about the system now')
         self.edit('store/bugs.py', 'False', 'True')
         self.expect(campaign, 64, 'a program or description has changed')
 
