@@ -76,8 +76,8 @@ def check_changed_password(binary, folder, port):
 def check_healing(binary, folder, port):
     """What a killed run left goes; keys of others stay, and so do those of a run that still writes."""
     ask(port, 'MSET', 'faultline/abcdefgh/r0', '1', 'faultline/settings/x', '3', 'faultline/stillrun/r0', '0')
-    for folder in ('faultline/abcdefgh/', 'faultline/stillrun/'):
-        ask(port, 'SET', f'{folder}.mark', f'a run of faultline owns {folder}')
+    for run in ('faultline/abcdefgh/', 'faultline/stillrun/'):
+        ask(port, 'SET', f'{run}.mark', f'a run of faultline owns {run}')
     with subprocess.Popen(['redis-cli', '-p', str(port), '-r', '-1', '-i', '0.1', 'INCR', 'faultline/stillrun/r0'],
                           env={'REDISCLI_AUTH': PASSWORD}, stdout=subprocess.DEVNULL) as writer:
         try:

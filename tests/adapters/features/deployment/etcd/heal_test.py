@@ -14,7 +14,7 @@ class Heal(RunningEtcd):
         return self.sh('members ctl 1 get --prefix --keys-only faultline/').split()
 
     def start_run(self):
-        run = self.start(f'{ONE} --time-limit 10m --online >said 2>&1', stdin=subprocess.DEVNULL)
+        run = self.start(f"sh -c 'echo $$ >pid; exec {ONE} --time-limit 10m --online' >said 2>&1", stdin=subprocess.DEVNULL)
         self.eventually(lambda: any('/keys/' in key for key in self.keys()), lambda: self.read('said'))
         return run
 
@@ -23,10 +23,11 @@ class Heal(RunningEtcd):
         for key in mine:
             self.sh(f'members ctl 1 put {key} mine')
         run = self.start_run()
-        run.send_signal(signal.SIGSTOP)
+        self.sh('kill -STOP $(cat pid)')
         self.expect(HEAL, 0, r'left alone: faultline/\w+/ is in use.* no run has marked faultline/baseline/.* no run has marked faultline/settings/')
         self.assertNotIn('removed', self.said)
-        run.kill()
+        self.sh('kill -KILL $(cat pid)')
+        run.send_signal(signal.SIGCONT)  # nsenter stops with its child
         run.wait()
         self.expect(HEAL, 0, r'removed faultline/\w+/: \d+ keys')
         self.assertEqual(self.keys(), mine)
