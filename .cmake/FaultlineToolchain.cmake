@@ -43,3 +43,14 @@ if(PROJECT_IS_TOP_LEVEL AND CMAKE_SYSTEM_NAME STREQUAL "Linux" AND NOT FAULTLINE
     endif()
   endif()
 endif()
+
+# A libstdc++ that was built for a glibc before 2.34 refers weakly to these functions. A static link would leave them out, and the
+# program could start no thread.
+set(FAULTLINE_STATIC_THREADS __pthread_key_create pthread_create pthread_join pthread_detach pthread_once
+    pthread_key_create pthread_key_delete pthread_getspecific pthread_setspecific pthread_mutex_lock pthread_mutex_unlock
+    pthread_cond_wait pthread_cond_signal pthread_cond_broadcast pthread_cond_destroy
+    pthread_rwlock_rdlock pthread_rwlock_wrlock pthread_rwlock_unlock)
+list(TRANSFORM FAULTLINE_STATIC_THREADS PREPEND "LINKER:--undefined=")
+if(CMAKE_EXE_LINKER_FLAGS MATCHES "(^| )-static")
+  add_link_options(${FAULTLINE_STATIC_THREADS})
+endif()

@@ -18,7 +18,7 @@ target_include_directories(faultline-agent PRIVATE . ${root} ${root}/adapters/li
                            ${root}/history/base ${root}/nemesis)
 target_link_libraries(faultline-agent PRIVATE faultline_flags fmt::fmt-header-only nlohmann_json::nlohmann_json Threads::Threads)
 target_compile_definitions(faultline-agent PRIVATE FL_IS_AGENT)
-target_link_options(faultline-agent PRIVATE -static -s -fno-sanitize=all -fuse-ld=bfd)
+target_link_options(faultline-agent PRIVATE -static -s -fno-sanitize=all -fuse-ld=bfd ${FAULTLINE_STATIC_THREADS})
 target_compile_options(faultline-agent PRIVATE $<$<AND:${FAULTLINE_CHOOSES_LEVELS},$<NOT:$<CONFIG:Quick>>>:-O1> -g0)
 if(FAULTLINE_SANITIZE AND NOT FAULTLINE_SANITIZE STREQUAL "core")
   target_compile_options(faultline-agent PRIVATE -Og -fno-sanitize=all)
