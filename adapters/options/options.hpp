@@ -57,7 +57,7 @@ struct OptionSpec {
   Parents parents = Parents::run_only;
   Heirs heirs = Heirs::planned_runs;
   std::string_view section = "Options";  // its heading in --help-all
-  Output writes = Output::none;          // what is written at the path that it names
+  Output writes = Output::nothing;       // what is written at the path that it names
 };
 
 // For the row of an option that names an output.

@@ -19,7 +19,7 @@ Result<void> check_output(const std::filesystem::path& path, Output kind, const 
 Result<void> check_outputs(const VerbSpec& verb, const Settings& settings) {
   std::map<std::filesystem::path, std::string_view> files;
   for (const OptionSpec& option : verb.options) {
-    const std::string path = option.writes == Output::none ? "" : settings.text(option.name);
+    const std::string path = option.writes == Output::nothing ? "" : settings.text(option.name);
     if (path.empty()) continue;
     if (auto may_write = check_output(path, option.writes, settings); !may_write) return may_write;
     if (option.placeholder != "FILE" || is_stream(path)) continue;

@@ -127,7 +127,7 @@ bool may_replace_latest(const fs::path& runs) {
 }
 
 Result<void> check_output(const fs::path& path, Output kind, const std::vector<fs::path>& inputs) {
-  if (kind == Output::none || kind == Output::checked_later) return {};
+  if (kind == Output::nothing || kind == Output::checked_later) return {};
   if (kind < Output::runs) return check_file(path, kind, inputs);
   if (std::error_code ignored; fs::exists(path, ignored) && !fs::is_directory(path, ignored))
     return Error::bad_input(path.string() + ": error: this is not a directory", "name a directory");

@@ -13,7 +13,7 @@
 namespace faultline {
 
 enum class Output : std::uint8_t {
-  none,
+  nothing,
   // Files.
   page,
   minimal_history,

@@ -9,6 +9,8 @@
 #include "reports/words.hpp"
 #include "samples.hpp"
 
+#include <faultline/formats.hpp>
+
 #include <gtest/gtest.h>
 
 #include <algorithm>

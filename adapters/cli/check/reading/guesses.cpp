@@ -10,6 +10,7 @@
 #include "check/fields_option.hpp"
 #include "checker/cumulative/cumulative.hpp"
 #include "checker/explain/recording.hpp"
+#include "checker/program/property_result.hpp"
 #include "failure_words.hpp"
 #include "history/base/phrases.hpp"
 #include "history/mapping/vocabulary.hpp"

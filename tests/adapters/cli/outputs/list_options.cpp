@@ -7,7 +7,7 @@ int main() {
   using namespace faultline;
   for (const cli::VerbSpec& verb : cli::verbs()) {
     for (const cli::OptionSpec& option : verb.options)
-      fmt::print("{}\t{}\t{}\t{}\t{}\n", verb.name, option.name, option.writes != Output::none, option.placeholder,
+      fmt::print("{}\t{}\t{}\t{}\t{}\n", verb.name, option.name, option.writes != Output::nothing, option.placeholder,
                  option.help);
   }
 }
