@@ -241,7 +241,8 @@ void Supervisor::record_exit(std::size_t node) {
     excuse = "it had not joined yet";
   const bool is_unexplained = excuse.empty() || cluster_.is_forming;
   auto cause = is_unexplained && excuse_of(node).empty() ? harness_cause(node, words) : std::nullopt;
-  if (!cause && !is_fatal && is_unexplained && is_short_of_memory())
+  // A member of a deployment has a memory limit of its own, and exceeding it is a crash.
+  if (!cause && !is_fatal && is_unexplained && !cluster_.machines->keeps_daemons() && is_short_of_memory())
     cause =
         Error::environment("node " + cluster_.places[node].name + " ended while the kernel killed processes for memory",
                            "free memory, or run fewer tests at once");
