@@ -91,7 +91,7 @@ class Cluster(RunningEtcd):
     def test_real_a_command_must_succeed_and_have_an_effect(self):
         self.expect(f'{ALL} -- true --password=s3cr3t-1', 2, 'no effect was seen')
         self.sh('grep -r s3cr3t runs', 1)
-        self.expect('faultline run runs/latest/run.toml --yes', 64, 'has a masked secret')
+        self.expect('faultline run runs/latest/run.toml --yes', 64, 'needs a secret that was not stored.* set the environment variable FAULTLINE_SECRET_COMMAND')
         self.sh(f'{ALL} --allow-no-effect -- true')
         self.expect(f"{ALL} --allow-no-effect -- sh -c 'echo no chart; exit 7'", 2, 'the command failed: it exited with 7: no chart')
         self.expect(f'{ALL} --allow-no-effect --time-limit 1s -- sleep 1000', 2, 'ended at its limit of 1 s')
