@@ -149,10 +149,24 @@ class FinalFindings(Scripted):
         self.assertEqual(self.expect_recorded_findings('merged'), 1)
         self.assertEqual((self.play(), len(self.runs()), self.expect_recorded_findings()), (1, 1, 1), self.said)
 
-    def test_a_killed_hunt_takes_up_the_finding_of_its_running_run(self):
+    def expect_the_finding_in_a_merge(self):
+        self.sh('faultline doctor --heal')
+        shard = sorted((self.folder / 'night').rglob('*'))
+        self.assertIn('its history is partial', self.sh('faultline merge night --out merged', 1) + self.read('merged/summary.md'))
+        self.assertEqual(self.expect_recorded_findings('merged'), 1)
+        self.assertEqual(sorted((self.folder / 'night').rglob('*')), shard)
+
+    def test_the_merge_of_a_killed_campaign_has_the_finding_of_its_running_run(self):
+        self.plan('wrong+hang', limit='4m')
+        self.edit('night.toml', 'network =', 'online = false, network =')
+        self.assertEqual(self.play('finding', 'kill both'), -signal.SIGKILL, self.said)
+        self.expect_the_finding_in_a_merge()
+
+    def test_a_killed_hunt_and_its_merge_take_up_the_finding_of_its_running_run(self):
         self.plan('wrong+hang', budget='total = "1s", candidates = 0', limit='4m', plan='hunt.target = "s"')
         self.edit('night.toml', 'network =', 'nemesis = "pause", online = false, network =')
         self.assertEqual(self.play('finding', 'kill both'), -signal.SIGKILL, self.said)
+        self.expect_the_finding_in_a_merge()
         self.edit('night.toml', 'total = "1s"', 'total = "1ms"')
         self.assertEqual((self.play(), self.expect_recorded_findings()), (1, 1), self.said)
 

@@ -87,9 +87,14 @@ std::vector<fs::path> attempts_of(const fs::path& campaign, const RunSpec& spec)
   return attempts;
 }
 
-std::optional<Record> unlisted_failure(const Matrix& matrix, const RunSpec& spec, const fs::path& campaign) {
+std::optional<Record> unlisted_failure(const Matrix& matrix, const RunSpec& spec, const fs::path& campaign,
+                                       const std::function<void(const fs::path&)>& check) {
   for (const fs::path& attempt : attempts_of(campaign, spec)) {
     RecordedAttempt recorded = read_attempt(matrix, spec, attempt);
+    if (recorded.is_unchecked && check) {
+      check(recorded.run);
+      recorded = read_attempt(matrix, spec, attempt);
+    }
     if (!recorded.failure) continue;
     recorded.failure->measured.directory = recorded.run.lexically_relative(campaign).string();
     return recorded.failure;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -23,8 +24,9 @@ RunSpec with_seed_of(const std::filesystem::path& run, RunSpec spec);
 // The directories of the run's attempts, the first one first.
 std::vector<std::filesystem::path> attempts_of(const std::filesystem::path& campaign, const RunSpec& spec);
 
-// The failure of a run that has no line in results.jsonl, because its campaign was stopped or killed.
-std::optional<Record> unlisted_failure(const Matrix& matrix, const RunSpec& spec,
-                                       const std::filesystem::path& campaign);
+// The failure of a run that has no line in results.jsonl, because its campaign was stopped or killed. `check` gives a
+// verdict to a run directory that has none yet.
+std::optional<Record> unlisted_failure(const Matrix& matrix, const RunSpec& spec, const std::filesystem::path& campaign,
+                                       const std::function<void(const std::filesystem::path&)>& check = {});
 
 }  // namespace faultline::campaign

@@ -86,19 +86,21 @@ Result<void> copy_kept(const campaign::Matrix& matrix, const std::vector<campaig
   return {};
 }
 
-// Those of shards that were stopped or killed, in order of the matrix.
+// Those of shards that were stopped or killed, in order of the matrix. Only the copy of a run is checked, so that the
+// shards stay as they are.
 Result<std::vector<campaign::Record>> copy_unlisted_failures(const campaign::Matrix& matrix,
                                                              const std::vector<campaign::Part>& parts,
                                                              const std::vector<campaign::Placed>& placed,
-                                                             const fs::path& out) {
+                                                             const campaign::CampaignPages& pages) {
   std::vector<bool> is_taken(matrix.runs.size(), false);
   for (const campaign::Placed& one : placed) is_taken[one.entry.run] = true;
   std::vector<campaign::Record> failures;
   for (const campaign::RunSpec& run : matrix.runs) {
     for (const campaign::Part& part : parts) {
-      auto failure = is_taken[run.index] ? std::nullopt : unlisted_failure(matrix, run, part.folder);
+      if (is_taken[run.index] || attempts_of(part.folder, run).empty()) continue;
+      if (auto copied = copy_run(part.folder, run.id, pages.out); !copied) return copied.error();
+      auto failure = unlisted_failure(matrix, run, pages.out, pages.renew_run);
       if (!failure) continue;
-      if (auto copied = copy_run(part.folder, run.id, out); !copied) return copied.error();
       failures.push_back(std::move(*failure));
       is_taken[run.index] = true;
     }
@@ -138,7 +140,7 @@ Result<CampaignReport> merge_matrices(const campaign::Matrix& matrix, const std:
                               write_results(matrix, parts.value(), placed.value(), pages.out)}) {
     if (!written) return written.error();
   }
-  auto unlisted = copy_unlisted_failures(matrix, parts.value(), placed.value(), pages.out);
+  auto unlisted = copy_unlisted_failures(matrix, parts.value(), placed.value(), pages);
   if (!unlisted) return unlisted.error();
   pages.proved = std::move(unlisted).value();
   return write_campaign_pages(matrix, parts.value(), pages, console);

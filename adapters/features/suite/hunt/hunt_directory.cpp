@@ -7,11 +7,15 @@
 
 #include <fstream>
 
+#include "adapters/features/campaign/attempt.hpp"
 #include "adapters/features/suite/planning/compare/lost_results.hpp"
 #include "adapters/features/suite/planning/compare/rechecks.hpp"
 #include "adapters/features/suite/planning/order/nights.hpp"
 #include "adapters/features/suite/planning/suite_results.hpp"
 #include "adapters/platform/read_file.hpp"
+#include "history/base/parse_number.hpp"
+#include "history/stored_fields.hpp"
+#include "run_facts.hpp"
 
 namespace faultline::campaign {
 namespace {
@@ -24,6 +28,21 @@ Result<ResultsHeader> header_in(const fs::path& directory, Matrix plan) {
   if (auto added = add_recorded_runs(plan, directory); !added) return added.error();
   const auto index = index_results(directory / "results.jsonl", plan);
   return index ? Result<ResultsHeader>(index.value().header) : index.error();
+}
+
+// Adds the failures among the runs that were in progress when a shard was stopped or killed. Only their copies in the
+// merged directory are checked, so that the shards stay as they are.
+std::vector<Record> add_interrupted_failures(Matrix& matrix, const CampaignPages& pages) {
+  std::vector<Record> failures;
+  for (const auto& [number, left] : unlisted_runs(matrix, pages.out)) {
+    std::optional<Record> failure = unlisted_failure(matrix, left, pages.out, pages.renew_run);
+    if (!failure) continue;
+    const RunSpec spec = unplanned_run(matrix, failure->printed_directory);
+    failure->planned = {spec.seed, interrupted_stage, spec.options};
+    add_planned_run(matrix, *failure);
+    failures.push_back(std::move(*failure));
+  }
+  return failures;
 }
 
 }  // namespace
@@ -55,6 +74,30 @@ Result<std::vector<Record>> add_recorded_runs(Matrix& matrix, const fs::path& di
   }
   if (file.bad()) return Error::environment((directory / "results.jsonl").string() + ": cannot read it");
   return records;
+}
+
+RunSpec unplanned_run(const Matrix& matrix, const fs::path& run) {
+  const Value verdict = json_or_null(read_file(run / "verdict.json"));
+  RunSpec spec{.target = matrix.hunt->target,
+               .seed = stored_fields::as_count(verdict.get("seed")),
+               .options = matrix.targets[matrix.hunt->target].options};
+  spec.options["workload"] = stored_fields::as_string(verdict.get("workload"));
+  spec.options.erase("nemesis");
+  return spec;
+}
+
+std::multimap<std::uint64_t, RunSpec> unlisted_runs(const Matrix& matrix, const fs::path& directory) {
+  std::set<std::string> ids;
+  std::error_code error;
+  for (fs::directory_iterator at(directory / "runs", error), end; !error && at != end; at.increment(error))
+    ids.insert(at->path().filename().string());
+  for (const RunSpec& run : matrix.runs) ids.erase(run.id);
+  std::multimap<std::uint64_t, RunSpec> runs;
+  for (const std::string& id : ids) {
+    const auto number = parse_number<std::uint64_t>(id.substr(0, id.find('-')));
+    if (number) runs.emplace(*number, unplanned_run(matrix, directory / "runs" / id))->second.id = id;
+  }
+  return runs;
 }
 
 Result<std::optional<HuntState>> read_hunt_state(const fs::path& directory) {
@@ -113,7 +156,6 @@ Result<MergedHunt> merge_hunts(Matrix& matrix, const std::vector<std::string>& s
   std::set<fs::path> taken;
   std::set<std::string> parts;  // "2/4"
   ResultsHeader whole;
-  std::string lines;
   std::vector<Record> all_records;
   for (const fs::path shard : shards) {
     const auto header = header_in(shard, matrix);
@@ -123,7 +165,6 @@ Result<MergedHunt> merge_hunts(Matrix& matrix, const std::vector<std::string>& s
     whole.add_shard(header.value());
     const auto records = add_recorded_runs(matrix, shard);
     if (!records) return records.error();
-    for (const Record& record : records.value()) lines += to_line(record, true);
     std::ranges::copy(records.value(), std::back_inserter(all_records));
     const auto state = read_hunt_state(shard);
     if (!state) return state.error();
@@ -138,6 +179,9 @@ Result<MergedHunt> merge_hunts(Matrix& matrix, const std::vector<std::string>& s
       if (auto copied = copy_tree(from, to); !copied) return copied.error();
     }
   }
+  all_records.append_range(add_interrupted_failures(matrix, pages));
+  std::string lines;
+  for (const Record& record : all_records) lines += to_line(record, true);
   std::string why_unfinished = merged.is_finished ? "" : "A shard did not use up its budget.";
   for (const std::string& part : parts) {
     if (!part.ends_with(fmt::format("/{}", parts.size())))

@@ -15,6 +15,13 @@ Result<void> copy_tree(const std::filesystem::path& from, const std::filesystem:
 // Adds the runs in the directory to the matrix, and returns their records. A directory without results has none.
 Result<std::vector<Record>> add_recorded_runs(Matrix& matrix, const std::filesystem::path& directory);
 
+inline constexpr const char* interrupted_stage = "an interrupted run";
+
+// A run that the planner has not chosen, as the verdict.json in its run directory describes it. It has no id.
+RunSpec unplanned_run(const Matrix& matrix, const std::filesystem::path& run);
+// The runs in the directory that the matrix lacks, because the hunt was stopped or killed during them, by their numbers.
+std::multimap<std::uint64_t, RunSpec> unlisted_runs(const Matrix& matrix, const std::filesystem::path& directory);
+
 // Nothing if the directory has none.
 Result<std::optional<HuntState>> read_hunt_state(const std::filesystem::path& directory);
 Result<void> write_hunt_state(const std::filesystem::path& directory, const HuntState& state,

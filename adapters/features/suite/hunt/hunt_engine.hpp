@@ -51,8 +51,6 @@ class HuntEngine {
   void add_side_finding(const std::filesystem::path& directory);
   // Judges the runs that were in progress when the hunt was stopped or killed, and adds those with a finding.
   void recover_runs();
-  // A run that the planner has not chosen, as its verdict.json describes it.
-  [[nodiscard]] RunSpec unplanned_run(const Value& verdict) const;
 
   Matrix& matrix_;
   HuntState& state_;

@@ -6,7 +6,6 @@
 
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
-#include "history/base/parse_number.hpp"
 #include "history/raft/raft_rules.hpp"
 #include "history/stored_fields.hpp"
 #include "hunt_engine.hpp"
@@ -208,33 +207,16 @@ void HuntEngine::finish_shrinking(const std::string& id, const std::string& sour
   save();
 }
 
-RunSpec HuntEngine::unplanned_run(const Value& verdict) const {
-  const Subject& target = matrix_.targets[matrix_.hunt->target];
-  RunSpec spec{.target = matrix_.hunt->target, .seed = as_count(verdict.get("seed")), .options = target.options};
-  spec.options["workload"] = as_string(verdict.get("workload"));
-  spec.options.erase("nemesis");
-  return spec;
-}
-
 void HuntEngine::recover_runs() {
-  std::set<std::string> unlisted;
-  std::error_code error;
-  for (fs::directory_iterator at(folder_.path() / "runs", error), end; !error && at != end; at.increment(error))
-    unlisted.insert(at->path().filename().string());
-  for (const RunSpec& run : matrix_.runs) unlisted.erase(run.id);
-  for (const std::string& id : unlisted) {
+  for (const auto& [number, left] : unlisted_runs(matrix_, folder_.path())) {
     // The stored state may be older than the run, whose number must not be used again.
-    const auto number = parse_number<std::uint64_t>(id.substr(0, id.find('-')));
-    if (!number) continue;
-    state_.runs_begun = std::max(state_.runs_begun, *number);
-    const auto add = [this, id](EndedRun ended) {
-      RunSpec spec = unplanned_run(json_or_null(read_file(ended.directory / "verdict.json")));
+    state_.runs_begun = std::max(state_.runs_begun, number);
+    const auto add = [this, id = left.id](EndedRun ended) {
+      RunSpec spec = unplanned_run(matrix_, ended.directory);
       spec.id = id;
-      add_run({.spec = std::move(spec), .stage = "an interrupted run"}, std::move(ended));
+      add_run({.spec = std::move(spec), .stage = interrupted_stage}, std::move(ended));
     };
-    RunSpec left = unplanned_run({});
-    left.id = id;
-    recover_run(pool_, matrix_, {.spec = std::move(left), .campaign = folder_.path(), .then = add});
+    recover_run(pool_, matrix_, {.spec = left, .campaign = folder_.path(), .then = add});
     while (pool_.wait()) show_progress();
   }
 }
@@ -242,7 +224,7 @@ void HuntEngine::recover_runs() {
 void HuntEngine::add_side_finding(const fs::path& directory) {
   const auto text = read_file(directory / "verdict.json");
   if (!text) return console_.error(text.error().to_string());
-  RunSpec spec = unplanned_run(json_or_null(text));
+  RunSpec spec = unplanned_run(matrix_, directory);
   spec.id = fmt::format("{:05}-{}-{}", state_.runs_begun + 1, spec.options["workload"], spec.seed);
   Record record = read_outcome(matrix_, spec, 1, text.value());
   const auto is_new = [&](const Finding& finding) {
