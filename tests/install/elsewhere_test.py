@@ -1,7 +1,7 @@
 """The ways in that can be tried without building everything again; `bare-root` tries the others."""
 import glob
 
-from as_a_user import ROOT, AsAUser
+from as_a_user import FAULTLINE, ROOT, AsAUser
 
 
 class Elsewhere(AsAUser):
@@ -48,6 +48,14 @@ class Elsewhere(AsAUser):
         if glob.glob('/usr/lib/faultline/kernel-*'):
             self.skipTest('the package faultline-guest is installed')
         self.expect('FAULTLINE_LAUNCHED_FOR=guest tree/faultline run', 9, '^installing guest$')
+
+    def test_the_static_agent_can_start_a_thread(self):
+        if self.sh('unshare -rn true && echo possible', None) != 'possible\n':
+            self.skipTest('it needs user namespaces')
+        # A thread of its own relays the request, and ends the agent with its input.
+        self.sh(f'''coproc unshare -rn {FAULTLINE}-agent serve --folder agent --run r --node n1 --time-to-live-ms 60000
+                    echo '{{"do": "hello", "id": 7}}' >&"${{COPROC[1]}}"; head -1 <&"${{COPROC[0]}}"''')
+        self.assertIn('"id":7', self.said)
 
     def test_the_portable_program_simulates_without_anything_live(self):
         self.sh(f'faultline-portable sim --seeds 1..2; faultline-portable replay {ROOT}/tests/scenarios/m01.json')
