@@ -226,6 +226,8 @@ action::Any read_crash_point(Parameters& p) {
   const bool is_any = p.word("call", calls) == calls.size() - 1;
   if (is_any && p.word("edge", TwoWords{"before", "after"}) == 1U)
     p.refuse(Error::bad_input("a crash at any call comes before that call", R"(remove "edge", and raise "nth" by 1)"));
+  if (p.flag("from_snapshot") && !is_any)
+    p.refuse(Error::bad_input("'from_snapshot' counts calls of any kind", R"(add "call":"any")"));
   return action::CrashPoint{.call = is_any ? usual.call : one_of(p, "call", calls, usual.call),
                             .nth = p.count("nth").value_or(usual.nth),
                             .after = p.word("edge", TwoWords{"before", "after"}) == 1U,

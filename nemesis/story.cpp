@@ -149,8 +149,9 @@ std::string nth_call_text(const Value& parameters) {
 
 std::string crash_text(const Fault& fault) {
   const Value& p = fault.parameters;
-  std::string text = fmt::format("{} {} killed {} {} from then on", whom(fault), is_or_are(fault),
-                                 p.get("edge") == Value("after") ? "after" : "before", nth_call_text(p));
+  std::string text = fmt::format("{} {} killed {} {} from {} on", whom(fault), is_or_are(fault),
+                                 p.get("edge") == Value("after") ? "after" : "before", nth_call_text(p),
+                                 p.get("from_snapshot") == Value(true) ? "the next snapshot" : "then");
   if (!p.get("file").is_null()) text += " of " + text_of(p.get("file"));
   if (!p.get("hold").is_null()) text += ", which is first held for " + text_of(p.get("hold"));
   const std::string lost = lost_data(p.get("disk"));

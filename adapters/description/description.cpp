@@ -53,6 +53,7 @@ class DescriptionReader {
     system_.name = top.text("name", {}, system_.file.stem());
     system_.about = top.text("about");
     system_.is_durable = top.flag("durable", true);
+    system_.takes_snapshots = top.flag("snapshots", true);
     read_clock_promise(top, system_);
     system_.is_keyed = top.flag("keyed", true);
     system_.model = noted(top.words("model"));

@@ -15,6 +15,8 @@ inline constexpr ReferenceRow description_keys[] = {
     {"Top level", "version",
      "A command that prints the version. The run records its first dotted number, for daemons on this machine"},
     {"Top level", "durable", "`false` declares that the system may lose acknowledged writes"},
+    {"Top level", "snapshots",
+     "`false` declares that the nodes take no snapshots, so the suite's tests of them do not apply"},
     {"Top level", "read-lease",
      "`\"none\"` promises that reads are right whatever the [clocks](../concepts/faults.md#two-clocks) do. "
      "`\"wall-clock\"` "

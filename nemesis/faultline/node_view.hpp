@@ -12,8 +12,9 @@ namespace faultline {
 struct DiskActivity {
   std::uint64_t new_files = 0;     // created or renamed
   std::uint64_t logged_bytes = 0;  // written to files that had been synced before, as a log has and a snapshot has not
-  std::uint64_t snapshot_files = 0;  // the new files whose paths contain `snap` or `checkpoint`
-  std::uint64_t held_calls = 0;      // of those files, by `slow_disk` with `snapshot_call`
+  std::uint64_t snapshot_files = 0;   // the new files whose paths contain `snap` or `checkpoint`
+  std::uint64_t held_calls = 0;       // of those files, by `slow_disk` with `snapshot_call`
+  std::uint64_t torn_files_read = 0;  // that a power loss had torn, before the daemon changed them
 };
 
 struct NodeView {

@@ -266,6 +266,7 @@ class NodeFindingList {
     finding.cause = cause_of(event);
     finding.nodes = event.nodes;
     finding.outlier = event.outlier;
+    if (is_lag(event)) finding.advice = lag_advice;
     finding.stack = first_lines(event.stack, most_stack_lines);
     if (!event.detail.empty())
       finding.sentence += (finding.sentence.ends_with('.') ? " " : ". ") + reports::outside(event.detail, 1200);

@@ -57,11 +57,11 @@ std::string variant_state_text(const SuiteReport& report, const SuiteTest& test,
   return variant.detail.empty() ? "" : "passed, but was " + spoken(variant.detail);
 }
 
+}  // namespace
+
 std::string rule_line(std::string_view rule, std::string_view source, std::string_view advice) {
   return fmt::format("The rule: {} ({}). {}", rule, source, advice);
 }
-
-}  // namespace
 
 std::vector<MarkedLine> topic_lines(const SuiteReport& report) {
   std::vector<TopicCounts> topics;
@@ -117,6 +117,8 @@ MarkedLine test_line(const SuiteReport& report, const SuiteTest& test) {
   if (const SuiteVariant& variant = test.leading_variant(); variant.is_minor && variant.state == SuiteState::passed)
     return {"✓", fmt::format("{}:{} {}", test.name, variant.name, passed_in_corner)};
   if (problem == nullptr) return {words_of(test.state()).glyph, fmt::format("{} ({})", test.title, test.name)};
+  if (problem->id != test.name)
+    return {problem->is_known ? "–" : "✗", fmt::format("{} ({} fails too)", report.title_of(*problem), test.name)};
   if (problem->is_known) return {"–", "Known: " + title_and_test(report, *problem)};
   return {"✗", title_and_test(report, *problem)};
 }
@@ -128,9 +130,14 @@ std::vector<std::string> explanation_lines(const SuiteReport& report, const Suit
     if (!problem.consequences.empty()) lines.push_back("What followed: " + spoken(problem.consequences.front()));
     lines.push_back(rule_line(rule->title, rule->source, where_to_look(*problem.violation)));
     if (problem.violation->is_guess) lines.emplace_back(guessed_fields_caveat);
-  } else if (const SuiteTest* test = report.test_of(problem)) {
-    lines.push_back(rule_line(test->title, test->source, test->advice));
+  } else {
+    lines.push_back(report.advice_for(problem));
   }
+  std::vector<std::string> further_tests;
+  for (const SuiteTest& test : report.tests) {
+    if (report.problem_of(test) == &problem && test.name != problem.id) further_tests.emplace_back(test.name);
+  }
+  if (!further_tests.empty()) lines.push_back(fmt::format("It also fails {}.", join_as_prose(further_tests)));
   if (!problem.why_unexplained.empty()) lines.push_back(spoken(problem.account.past_of_outlier));
   lines.insert(lines.end(), {problem.why_unexplained, problem.why_new});
   std::erase(lines, "");

@@ -131,8 +131,8 @@ void write_problem_evidence(HtmlWriter& html, const SuiteReport& report, const S
     write_rule_advice(html, *problem.violation);
     draw_step_picture(html, picture_of_rule(*problem.violation));
   } else {
-    if (const SuiteTest* test = report.test_of(problem))
-      html.element("p", {{"class", "advice"}}, fmt::format("{}. {}", test->source, test->advice));
+    if (const std::string advice = report.advice_for(problem); !advice.empty())
+      html.element("p", {{"class", "advice"}}, advice);
     const std::vector<FindingAccount::Step>& steps = problem.account.steps;
     const bool repeats_sentence = !steps.empty() && steps.back().text == without_full_stop(problem.sentence);
     draw_step_picture(html, picture_of_account(problem.account, repeats_sentence ? report.title_of(problem) : ""));
@@ -155,7 +155,8 @@ void write_problem_links(HtmlWriter& html, const SuiteReport& report, bool are_k
   for (const SuiteProblem& problem : report.problems) {
     if (problem.is_known != are_known || &problem == first_new_problem(report)) continue;
     const auto waits = [&problem](const SuiteTest& test) {
-      return test.leading_variant().blocked_by == problem.id && !test.leading_variant().has_shown_blocker;
+      const SuiteVariant& variant = test.leading_variant();
+      return test.state() == SuiteState::blocked && variant.blocked_by == problem.id && !variant.has_shown_blocker;
     };
     const auto waiting = static_cast<std::size_t>(std::ranges::count_if(report.tests, waits));
     const std::string note = waiting == 0 ? "" : "; " + counted(waiting, "test waits", "tests wait") + " for its fix";
@@ -275,7 +276,7 @@ void write_suite_summary(HtmlWriter& html, const SuiteReport& report) {
 // The name of a test that has failed is the anchor of its finding.
 void write_test(HtmlWriter& html, const SuiteReport& report, const SuiteTest& test) {
   const SuiteStateWords& words = words_of(test.state());
-  const bool has_failed = report.problem_of(test) != nullptr;
+  const bool has_failed = report.problem_of(test) != nullptr && report.problem_of(test)->id == test.name;
   const std::string title = has_failed ? report.title_of(*report.problem_of(test)) : std::string(test.title);
   html.open("details",
             {{"class", fmt::format("test {}", words.tone)}, {"id", has_failed ? "" : std::string(test.name)}});
@@ -285,8 +286,8 @@ void write_test(HtmlWriter& html, const SuiteReport& report, const SuiteTest& te
   if (has_failed) html.open("p").element("a", {{"href", fmt::format("#{}", test.name)}}, "See its finding").close("p");
   const auto blocker = std::ranges::find(report.problems, test.leading_variant().blocked_by, &SuiteProblem::id);
   if (blocker != report.problems.end()) {
-    html.open("p").text(test.leading_variant().has_shown_blocker ? "This test ran into a finding: "
-                                                                 : "This test waits for a fix: ");
+    const bool has_met_it = test.leading_variant().has_shown_blocker || test.state() <= SuiteState::known;
+    html.open("p").text(has_met_it ? "This test ran into a finding: " : "This test waits for a fix: ");
     html.value_element("a", {{"href", "#" + blocker->id}}, report.title_of(*blocker)).close("p");
   }
   write_variant_table(html, test);

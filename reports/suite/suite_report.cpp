@@ -185,7 +185,9 @@ const SuiteTest* SuiteReport::test_of(const SuiteProblem& problem) const {
 }
 
 const SuiteProblem* SuiteReport::problem_of(const SuiteTest& test) const {
-  const auto found = std::ranges::find(problems, test.name, &SuiteProblem::id);
+  const SuiteVariant& variant = test.leading_variant();
+  const bool fails_by_other = variant.state <= SuiteState::known && !variant.blocked_by.empty();
+  const auto found = std::ranges::find(problems, fails_by_other ? variant.blocked_by : test.name, &SuiteProblem::id);
   return found == problems.end() ? nullptr : &*found;
 }
 
@@ -203,10 +205,20 @@ std::string SuiteReport::title_of(const SuiteProblem& problem) const {
   return fits_test ? std::string(test->failure_title) : finding_title(*finding);
 }
 
+std::string SuiteReport::advice_for(const SuiteProblem& problem) const {
+  const SuiteTest* test = test_of(problem);
+  const CampaignFinding* finding = finding_of(problem);
+  // A follower can fall behind in any story, and only a test about recovery knows more about why it stays there.
+  const bool is_about_recovery = test != nullptr && std::ranges::contains(test->failure_kinds, "stalled");
+  if (finding != nullptr && finding_kind(*finding) == "lag" && !is_about_recovery) return std::string(lag_advice);
+  return test == nullptr ? "" : rule_line(test->title, test->source, test->advice);
+}
+
 std::vector<std::string> SuiteReport::tests_blocked_by(const SuiteProblem& problem) const {
   std::vector<std::string> names;
   for (const SuiteTest& test : tests) {
-    if (test.leading_variant().blocked_by == problem.id) names.emplace_back(test.name);
+    if (test.state() == SuiteState::blocked && test.leading_variant().blocked_by == problem.id)
+      names.emplace_back(test.name);
   }
   return names;
 }

@@ -36,7 +36,7 @@ struct SuiteVariant {
   std::string name;
   SuiteState state = SuiteState::not_run;
   std::string detail = {};      // the step that was missed, what the system lacks, or why it was not played
-  std::string blocked_by = {};  // the id of a problem
+  std::string blocked_by = {};  // the id of another test's problem, which keeps it from passing or fails it too
   std::vector<std::string_view> facts = {};  // that were seen if it has passed
   bool is_minor = false;                     // see suite::Test
   DropReason why_dropped = {};
@@ -148,13 +148,15 @@ struct SuiteReport {
   // The number of tests that apply, which is the total of every "N of M tests".
   [[nodiscard]] std::size_t applying() const { return tests.size() - count(SuiteState::inapplicable); }
   [[nodiscard]] std::size_t new_problems() const;
-  // Null if no test explains the problem, or if the test has not failed.
+  // Null if no test explains the problem, or if the test has not failed. Several tests may fail by one problem.
   [[nodiscard]] const SuiteTest* test_of(const SuiteProblem& problem) const;
   [[nodiscard]] const SuiteProblem* problem_of(const SuiteTest& test) const;
   // Null if the report does not list it.
   [[nodiscard]] const CampaignFinding* finding_of(const SuiteProblem& problem) const;
   // What went wrong, in plain words: "A node voted twice in one term". It is escaped.
   [[nodiscard]] std::string title_of(const SuiteProblem& problem) const;
+  // Where to look for a bug that no broken rule shows. It is empty if neither the finding nor a test says that.
+  [[nodiscard]] std::string advice_for(const SuiteProblem& problem) const;
   [[nodiscard]] std::vector<std::string> tests_blocked_by(const SuiteProblem& problem) const;
   // The new findings that no problem shows. Most follow from one, in the same run.
   [[nodiscard]] std::vector<const CampaignFinding*> further_findings() const;
@@ -186,6 +188,9 @@ struct SuiteReport {
 struct Changes;
 // Since the baseline, with one finding for each problem.
 Changes suite_changes(const SuiteReport& report);
+
+// "The rule: A node votes once in a term (Raft paper, section 5.2). Look at …"
+std::string rule_line(std::string_view rule, std::string_view source, std::string_view advice);
 
 // The causes that the harms of a broken rule have in a run whose messages do not show that rule.
 Value harms_value(const CampaignFinding& finding);

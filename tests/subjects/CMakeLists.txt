@@ -1,1 +1,1 @@
-faultline_user_tests(subjects client_witnesses deployments messages rows slow_systems upgrades walks witnesses)
+faultline_user_tests(subjects client_witnesses deployments messages rows several_bugs slow_systems upgrades walks witnesses)

@@ -15,6 +15,10 @@ inline constexpr const char* stays_field = "stays";
 // such clients.
 inline constexpr const char *loses_reply_field = "loses_reply", *prompts_resend_field = "prompts_resend";
 
+// A read with this extra waits for an acknowledged write of a new key. Its completion has the second extra, and is recorded
+// as failed, if the node does not show that write yet.
+inline constexpr const char *awaits_write_field = "awaits_write", *lacks_write_field = "lacks_write";
+
 // An invocation of any process with this extra is performed by a client that is opened anew.
 inline constexpr const char* new_client_field = "new_client";
 

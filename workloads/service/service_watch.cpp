@@ -353,6 +353,8 @@ std::vector<SystemEvent> ServiceWatch::finish(const History& history) {
     if (wait->waited(distrusted_since_) <= wait->duty->limit) {
       note.result = WaitResult::undecided;
       note.detail += ", but " + distrust_;
+    } else if (kind == Duty::Kind::failover && std::ranges::count(wait->duty->nodes, laggard_) > 0) {
+      notes_.push_back(lag_behind_failover(*wait, laggard_, now_));
     } else if (kind != Duty::Kind::recovery || !is_stall_known) {
       notes_.push_back(breach_event(*wait, now_));
     }

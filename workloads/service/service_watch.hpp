@@ -48,6 +48,8 @@ class ServiceWatch {
   void see(const Event& event);
   void see_nodes(const std::vector<NodeSample>& samples, Instant now);
   void see_passed_audit();
+  // The node seems to be behind, and the majority now needs it. If that serves no write, the node has never caught up.
+  void see_laggard(const std::string& node) { laggard_ = node; }
   // A Raft owes a failover even without `fails-over-within`, and then this limit holds from the next fault on. It also
   // owes one after a snapshot, with mixed versions, and to a majority of both its old and its new members.
   void assume_raft(Duration failover_limit) { faults_.assume_raft(failover_limit); }
@@ -103,6 +105,7 @@ class ServiceWatch {
     bool is_addressed = false;
     Instant sent;
     std::shared_ptr<const Duty> duty;
+    bool awaits_write = false;  // see awaits_write_field
     std::vector<WaitPointer> waits = {};
   };
   struct Serving {
@@ -113,6 +116,7 @@ class ServiceWatch {
   void see_invocation(const Event& invocation);
   void see_completion(const Event& completion);
   void see_served(const Request& request, const Event& completion);
+  void see_awaited_write(const Request& request, const Event& completion);
   void add_failure(Wait& wait, const Request& request, const Event& completion) const;
   [[nodiscard]] bool is_owed(const Request& request, const Event& invocation) const;
   [[nodiscard]] std::vector<Subject> subjects_of(const Request& request, const Value& key) const;
@@ -155,6 +159,8 @@ class ServiceWatch {
     Instant sampled = {};
   };
   std::map<std::string, Positions> positions_;
+  Value shown_key_;  // of the last awaited write that some node has shown
+  std::string laggard_;
 
   // One write under each new duty is the evidence for it.
   bool awaits_first_write_ = false;

@@ -42,15 +42,20 @@ SystemEvent as_missing_failover(SystemEvent event, const Expectation& expectatio
   return event;
 }
 
-SystemEvent as_lag(SystemEvent event, const Expectation& expectation) {
-  const std::string& node = expectation.subject.node;
+SystemEvent as_lag_of(const std::string& follower, SystemEvent event) {
   event.kind = SystemEvent::Kind::diverged;
   event.what = lag_signature;
+  event.nodes = {follower};
+  event.cause = stall_cause(event, {.leads = {{follower, false}, {"", true}}});
+  return event;
+}
+
+SystemEvent as_lag(SystemEvent event, const Expectation& expectation) {
+  const std::string& node = expectation.subject.node;
   event.line = fmt::format("{} stood still for {} while the leader advanced (recovers-within is {})", node,
                            to_text(event.waited), to_text(expectation.duty->limit));
   event.log = {node + ": " + expectation.failures.at(node).last_answer};
-  event.cause = stall_cause(event, {.leads = {{node, false}, {"", true}}});
-  return event;
+  return as_lag_of(node, std::move(event));
 }
 
 SystemEvent as_stall(SystemEvent event, const Expectation& expectation) {
@@ -101,6 +106,13 @@ SystemEvent wait_note(const Expectation& expectation, WaitResult result, Instant
         "shorten the clients' "
         "timeout";
   return note;
+}
+
+SystemEvent lag_behind_failover(const Expectation& expectation, const std::string& laggard, Instant now) {
+  SystemEvent event = breach_event(expectation, now);
+  event.line = fmt::format("{} stayed behind its leader, and the majority {} served no write for at least {}", laggard,
+                           join(event.nodes, ", "), to_text(event.waited));
+  return as_lag_of(laggard, std::move(event));
 }
 
 SystemEvent breach_event(const Expectation& expectation, Instant now) {

@@ -11,5 +11,7 @@ std::string awaited_text(const Subject& subject);
 SystemEvent wait_note(const Expectation& expectation, WaitResult result, Instant now);
 // REQUIRES: it is broken.
 SystemEvent breach_event(const Expectation& expectation, Instant now);
+// The same for a majority that has served no write because it needs a follower that is behind.
+SystemEvent lag_behind_failover(const Expectation& expectation, const std::string& laggard, Instant now);
 
 }  // namespace faultline::service

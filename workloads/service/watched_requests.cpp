@@ -53,6 +53,7 @@ void ServiceWatch::see_invocation(const Event& invocation) {
   const std::size_t worker = static_cast<std::size_t>(invocation.process) % options_.workers;
   const std::string& own_node = options_.nodes[worker % options_.nodes.size()];
   Request request{*need, node_named_in(invocation, addressee_field, own_node), is_addressed(invocation), now_, duty_};
+  request.awaits_write = invocation.extra.get(awaits_write_field) == Value(true);
   if (invocation.f == "delete") written_keys_.erase(invocation.key);
   if (*need == Need::writes && unserved_since_ == no_time) unserved_since_ = now_;
   // The final probes are repeated only on the nodes that fail them, so they can prolong an outage, but not begin one.
@@ -72,6 +73,7 @@ void ServiceWatch::see_completion(const Event& completion) {
   const auto found = requests_.extract(completion.process);
   if (!found) return;
   const Request& request = found.mapped();
+  if (request.awaits_write) see_awaited_write(request, completion);
   const bool is_evidence = !says_nothing_of_service(completion);
   if (is_answered(completion)) {
     see_served(request, completion);
@@ -115,6 +117,25 @@ void ServiceWatch::see_served(const Request& request, const Event& completion) {
   if (duty_->kind != Duty::Kind::recovery || !is_ok || !is_unconditional(completion)) return;
   of(request.need).addressed.see_served(request.is_addressed ? request.node : server);
   if (!request.is_addressed) of(request.need).workers.see_served(request.node);
+}
+
+// Without positions in the status, only its reads show that a follower stays behind. A write that no node shows is lost
+// instead, and so is one that the leader lacks.
+void ServiceWatch::see_awaited_write(const Request& request, const Event& completion) {
+  const std::string node = node_named_in(completion, "node", request.node);
+  const Subject subject{Need::progress, node};
+  if (options_.has_exact_positions || request.duty != duty_ || duty_->kind != Duty::Kind::recovery) return;
+  if (completion.type == EventType::ok) {
+    shown_key_ = completion.key;
+    return meet(subject);
+  }
+  const bool must_follow =
+      node != leader_ && std::ranges::count(duty_->nodes, node) > 0 && !faults_.damaged().contains(node);
+  if (completion.extra.get(lacks_write_field) != Value(true) || completion.key != shown_key_ || !must_follow) return;
+  const WaitPointer wait = open(subject);
+  Expectation::Failures& failures = wait->failures[node];
+  failures = {failures.count + 1, request.sent, "no value for an acknowledged write that other nodes show"};
+  wait->last_answer = now_;
 }
 
 void ServiceWatch::add_failure(Wait& wait, const Request& request, const Event& completion) const {

@@ -127,6 +127,7 @@ void try_messages(runner::RunConfig run, const std::filesystem::path& logs, Exam
   if (run.system.nodes < 2 || system.node.is_leaderless || !system.messages.is_read || !runner::check_mechanisms(run))
     return;
   const auto up = with_started(run, logs, console, [&](live::Target& target) {
+    systems::make_one_write(target);  // A leader need not write an entry of its own.
     const auto [findings, has_read_any] = reader->examine_messages(target);
     exam.reads_messages = has_read_any;
     std::ranges::copy(findings, std::back_inserter(exam.findings));

@@ -293,6 +293,10 @@ Result<History> perform_in_order(live::Target& target, const std::vector<Event>&
   return history;
 }
 
+void make_one_write(live::Target& target) {
+  (void)dynamic_cast<HasClients&>(target).clients().wait_until_writable().ok();  // examine_client() reports a failure.
+}
+
 std::vector<Finding> examine_client(live::Target& target) {
   Clients& clients = dynamic_cast<HasClients&>(target).clients();
   const auto served = clients.wait_until_served();

@@ -82,8 +82,11 @@ void Rules::count_change(DiskCall call, std::string_view path) {
   for (auto& [id, active] : rules_) {
     const auto* watch = std::get_if<WatchRule>(&active.rule);
     const bool awaits_snapshot = watch != nullptr && watch->is_of_new_snapshot && !active.fired;
-    if (awaits_snapshot && (call == DiskCall::open || call == DiskCall::mkdir) && is_named_like_snapshot(path))
-      active.new_snapshots.emplace(path);
+    if (awaits_snapshot) {
+      const bool may_begin = watch->at_any_change || call == DiskCall::open || call == DiskCall::mkdir;
+      if (may_begin && is_named_like_snapshot(path)) active.new_snapshots.emplace(path);
+      if (active.new_snapshots.empty()) continue;
+    }
     const auto awaited = std::visit([path](const auto& rule) { return awaited_change(rule, path); }, active.rule);
     if (active.effect.changes >= awaited || !active.changes.add(call, path)) continue;
     constexpr std::size_t most_earlier_changes = 5;
@@ -118,7 +121,8 @@ const WatchRule* Rules::watch(DiskCall call, std::string_view path, bool after) 
   const WatchRule* met = nullptr;
   for (auto& [id, active] : rules_) {
     const auto* rule = std::get_if<WatchRule>(&active.rule);
-    if (rule == nullptr || (rule->is_of_new_snapshot && !active.new_snapshots.contains(path))) continue;
+    if (rule == nullptr) continue;
+    if (rule->is_of_new_snapshot && !rule->at_any_change && !active.new_snapshots.contains(path)) continue;
     if (!active.reaches(*rule, call, path, after)) continue;
     rule->seen();
     met = rule;

@@ -142,6 +142,7 @@ void State::mark_blind(const FileId& id, const std::string& path, const std::str
 void State::forget() {
   log = {};
   blind.clear();
+  torn_files.forget();
   expected_.clear();
   std::error_code ignored;
   for (auto at = std::filesystem::directory_iterator(options.shadow, ignored);

@@ -13,6 +13,7 @@
 
 #include "durability/crash.hpp"
 #include "rules.hpp"
+#include "torn_files.hpp"
 
 namespace faultline::live::disk {
 
@@ -55,6 +56,7 @@ class State {
   std::uint64_t next_number = 1;
   DiskSupervisor::Seen seen;
   FileCalls calls;
+  TornFiles torn_files;
   bool is_frozen = false;
 
  private:

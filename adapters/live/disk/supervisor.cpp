@@ -140,6 +140,7 @@ Result<void> DiskSupervisor::probe() {
 
 DiskSupervisor::Seen DiskSupervisor::seen() const {
   const std::lock_guard lock(impl_->state.mutex);
+  impl_->state.seen.activity.torn_files_read += impl_->state.torn_files.take_reads();
   return impl_->state.seen;
 }
 
@@ -171,7 +172,9 @@ Result<LossReport> DiskSupervisor::lose(DiskLoss loss, Rng& rng) {
     return LossReport();
   }
   const auto report = disk::lose(state.log, loss, rng.fork(rng.next()), tree.value());
-  if (report) state.forget();
+  if (!report) return report;
+  state.forget();
+  for (const std::string& name : report.value().torn_files) state.torn_files.watch(state.options.data / name);
   return report;
 }
 

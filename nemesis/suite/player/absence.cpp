@@ -19,7 +19,8 @@ void Player::prepare() {
     });
   }
   expect_leader(options_.recovery_limit, [this](bool) {
-    for (const Key key : {polled, deleted, overwritten}) clients_.send({Request::Kind::put, at_.keys[key]});
+    for (const Key key : {polled, deleted}) clients_.send({Request::Kind::put, at_.keys[key]});
+    clients_.send({.kind = Request::Kind::put, .key = at_.keys[overwritten], .receipt = at_.first_write});
     clients_.send({Request::Kind::append, at_.keys[appended]});
   });
   require_answers("its first writes");
@@ -263,6 +264,7 @@ void Player::miss_writes() {
                  is_timed ? std::max(options_.failover_limit, elections(5)) : elections(5), [this](bool are_written) {
                    at_.is_serving = at_.has_missed_writes = are_written;
                    if (!are_written) return;
+                   if (at_.was_deposed && faults_.chance("same value").chance(0.3)) repeat_first_write();
                    // A deposed leader that still runs gets the time to answer a read by what is on its way to it.
                    if (at_.was_deposed && episode_.cuts_links()) script_.sleep(faults_.latency() + election_time_ / 5);
                    if (episode_.length != Parts::Length::snapshot) return;
@@ -274,6 +276,16 @@ void Player::miss_writes() {
                  });
   script_.then(
       [this, leader, logged] { at_.missed_bytes = disk_of(leader).value_or(DiskActivity()).logged_bytes - logged; });
+}
+
+// The victim still has that value, and may take it for a sign that the write is done.
+void Player::repeat_first_write() {
+  clients_.send({.kind = Request::Kind::put,
+                 .key = at_.keys[overwritten],
+                 .node = at_.victim,
+                 .effort = Request::Effort::if_free,
+                 .stays = true,
+                 .repeats = at_.first_write->written});
 }
 
 void Player::force_snapshot() {

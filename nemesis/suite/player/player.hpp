@@ -81,8 +81,9 @@ class Player {
   // What the steps of the current episode tell each other.
   struct Progress {
     NodeName first_leader, victim;
-    std::set<NodeName> doubtful;      // their removal was requested
-    std::vector<std::uint64_t> keys;  // for the audits; the first are named by Key
+    std::set<NodeName> doubtful;                                         // their removal was requested
+    std::vector<std::uint64_t> keys;                                     // for the audits; the first are named by Key
+    std::shared_ptr<Receipt> first_write = std::make_shared<Receipt>();  // of the key `overwritten`
     std::vector<Id> conditions, commands;
     Id absence = 0, cut = 0, second_absence = 0, request = 0, voter = 0, strike = 0;
     Instant left_at = {};
@@ -164,6 +165,7 @@ class Player {
   void await_successor();
   void act_meanwhile();
   void miss_writes();
+  void repeat_first_write();
   void force_snapshot();
   void play_sequel();
 

@@ -134,6 +134,7 @@ void Player::await_stage() {
   const auto has_ended = [this] {
     away_ = stage_.state().partitioned;
     has_voter_ = stage_.state().has_voter;
+    watch_.see_laggard(stage_.state().laggard);
     return stage_.advance(now_);
   };
   script_.await(has_ended, Duration::max(), [this](bool) {

@@ -55,7 +55,20 @@ void failover(Scenario& t) {
   t.carry_on({a, b});
 }
 
+// Until the others have written the key, no client can tell that the leader has acknowledged too early.
+void lone_write_of_same_value(Scenario& t) {
+  const auto [leader, a, b] = t.cluster();
+  t.write_value_to_repeat(leader);
+  t.silence();
+  t.decisive(Fact::value_repeated);
+  t.repeat_value(leader, /*is_current=*/true);
+  t.overwrite_repeated_value(t.carry_on({a, b}));
+  t.expect_no_acknowledgement();
+  t.repeat_value(leader);
+}
+
 void lone_write(Scenario& t) {
+  if (t.has("same-value")) return lone_write_of_same_value(t);
   const auto [leader, a, b] = t.cluster();
   t.silence();
   t.decisive(Fact::write_taken);
@@ -176,10 +189,12 @@ Topic basic_tests() {
       {.name = "lone-write",
        .title = "A write is acknowledged only after its commit",
        .failure = {"A write went missing after the leader was cut off", missing_writes()},
-       .story = "A leader that reaches no other node is sent a write.",
+       .story = "A leader that reaches no other node is sent a write, or the value that a key already has.",
        .source = "Raft paper, section 5.3",
-       .advice = "Look at when a client is answered: its entry must be committed by then.",
-       .variants = {"plain"},
+       .advice =
+           "Look at when a client is answered: its own entry must be committed by then, even if the key already has "
+           "that value.",
+       .variants = {"plain", "same-value"},
        .script = lone_write,
        .harms = {Harm::wrong_data},
        .is_fundamental = true},

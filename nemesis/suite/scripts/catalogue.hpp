@@ -50,6 +50,10 @@ struct Test {
   bool is_general = false;  // It is about no single rule, so a test that is explains its harm better.
   // These variants cover only a corner of the rule. They alone do not make the test pass, nor disprove a Basic.
   std::vector<std::string_view> minor_variants = {};
+  // Its rule is a special case of that test's. If it meets that test's failure after its decisive step, it fails too.
+  std::string_view special_case_of = {};
+  // Its control would meet the bugs of the tests that it relies on, so a failure of those does not end its examination.
+  bool has_telling_control = false;
 };
 
 struct Topic {
@@ -64,6 +68,9 @@ bool is_basic(std::string_view test);
 const std::vector<const Test*>& tests_in_order();
 // Bad input: there is no such test.
 Result<const Test*> find_test(std::string_view name);
+
+// This variant of the test that proves Basic::reads shows whether the leader answers from its own state too.
+inline constexpr std::string_view leader_reads_variant = "cut-leader";
 
 inline constexpr std::string_view lack_of_roles =
     R"(the suite needs each node's role and term; add to [node]: status = { http = "GET /status", role = "/role", )"

@@ -61,7 +61,19 @@ void take_further_snapshots(Scenario& t, const Node& old, const Node& leader) {
 
 bool has_snapshots(Scenario& t) { return t.has("snapshot") || t.number("snapshots") > 0; }
 
+// The pause keeps a leader in office that would step down without replies.
+void replace_same_value(Scenario& t) {
+  const auto [old, a, b] = t.cluster();
+  t.write_value_to_repeat(old);
+  t.pause(old);
+  t.overwrite_repeated_value(t.carry_on({a, b}));
+  if (t.decisive(Fact::value_repeated)) t.repeat_value(old);
+  t.start(old);
+  t.let_answer(old, 0.3);
+}
+
 void replaced_write(Scenario& t) {
+  if (t.has("same-value")) return replace_same_value(t);
   const auto [old, a, b] = t.cluster();
   const bool is_reelected = t.has("reelected");
   t.silence();
@@ -163,12 +175,14 @@ Topic client_tests() {
        .title = "A replaced write is not acknowledged",
        .failure = {"A write was acknowledged although another had replaced it", missing_writes()},
        .story = "Clients wait at a leader that is deposed, and other writes are committed at their indexes. That "
-                "leader may win again, or go through several snapshots.",
+                "leader may win again, go through several snapshots, or be sent a value that it already has.",
        .source = "Raft paper, section 8",
-       .advice = "Look at how a waiting client is matched to an entry: the index alone is not enough.",
-       .variants = {"plain", "reelected", "snapshot", "snapshots-3"},
+       .advice = "Look at how a waiting client is matched to an entry: neither the index nor the value is enough.",
+       .variants = {"plain", "reelected", "same-value", "snapshot", "snapshots-3"},
        .script = replaced_write,
-       .harms = {Harm::wrong_data}},
+       .harms = {Harm::wrong_data},
+       .relies_on = {"lone-write"},
+       .special_case_of = "lone-write"},
       {.name = "surviving-write",
        .title = "A write that survives is not refused",
        .failure = {"A write was refused, and yet took effect", {"failed-write"}},

@@ -51,25 +51,39 @@ void synced_truncation(Scenario& t) {
   rely_on(t, old, t.carry_on({successor, old}), old);
 }
 
-void torn_write(Scenario& t) {
-  const auto [first, follower, third] = t.cluster();
-  const Node victim = t.has("leader") ? first : follower;
-  const bool tears = t.decisive(Fact::write_torn);
-  const Group majority{first, follower};
-  Node leader = first;
-  const auto lose_power = [&](const char* disk) {
-    t.cut_power_during_writes(victim, leader, tears ? disk : "lose_unsynced");
-    t.start(victim);
-    leader = t.carry_on(majority);  // This write lies behind whatever the recovery has left.
-  };
-  // About one power loss in four leaves a damaged tail. One that a recovery keeps is still there after the others.
-  for (const char* disk : {"reordered", "torn", "reordered", "reordered", "reordered"}) lose_power(disk);
-  constexpr int most_further_losses = 7;
-  for (int loss = 0; tears && loss < most_further_losses; ++loss)
-    t.unless_seen(Fact::write_torn, [&] { lose_power("reordered"); });
+// The victim appends behind whatever its recovery has left, and then has to speak for that write. It does so as the leader,
+// because some followers write their whole log anew for each append.
+void rely_on_recovered_log(Scenario& t, const Node& victim, const Node& helper) {
+  t.elect(victim, {helper});
+  t.carry_on({victim, helper});
   t.silence();
   t.restart(victim);
-  t.carry_on({victim, third});
+  t.carry_on({victim, t.other({victim, helper})});
+}
+
+void torn_write(Scenario& t) {
+  // About one power loss in four leaves a damaged tail.
+  constexpr int most_losses = 14;
+  t.cluster();
+  const bool tears = t.decisive(Fact::write_torn);
+  const auto lose_power = [&](const char* disk) {
+    const Node leader = t.carry_on(t.all());
+    const Node follower = t.other({leader}), third = t.other({leader, follower});
+    const Node victim = t.has("leader") ? leader : follower;
+    t.await_catch_up(follower, leader);
+    // The third node gets none of the writes, so the victim can win its vote.
+    t.talk({leader, victim});
+    t.cut_power_during_writes(victim, leader, disk);
+    t.silence();
+    t.lose_held();
+    t.hang_up();
+    t.start_after_tear(victim);
+    if (!tears) return rely_on_recovered_log(t, victim, third);
+    t.if_seen(Fact::write_torn, [&] { rely_on_recovered_log(t, victim, third); });
+  };
+  if (!tears) return lose_power("lose_unsynced");
+  for (int loss = 0; loss < most_losses; ++loss)
+    t.unless_seen(Fact::write_torn, [&] { lose_power(loss == 1 ? "torn" : "reordered"); });
 }
 
 // The victim is one of a bare majority, and restarts before a later write can repair its files.
@@ -107,9 +121,7 @@ Node strike_in_transition(Scenario& t, const Node& leader, CallFault crash) {
   Node a = t.other({leader}), b = t.other({leader, a});
   if (t.has("compaction")) {
     t.await_catch_up(a, leader);
-    t.strike_call(a, crash);
-    t.provoke_snapshot(a, leader);
-    t.await_strike(a, leader);
+    t.strike_compaction(a, leader, crash);
     return a;
   }
   Node victim = b, sender = leader;
@@ -118,7 +130,7 @@ Node strike_in_transition(Scenario& t, const Node& leader, CallFault crash) {
     t.outgrow(leader, b);
   } else if (t.has("truncation")) {
     t.silence();
-    t.try_write(leader, 3);
+    t.offer(leader, 3);
     victim = leader;
     sender = t.carry_on({a, b});
   }
@@ -130,8 +142,10 @@ Node strike_in_transition(Scenario& t, const Node& leader, CallFault crash) {
 }
 
 void crash_point(Scenario& t) {
-  t.cluster();
+  const Node first = t.cluster().front();
   const CallFault crash = t.has("power") ? CallFault::power_loss : CallFault::kill;
+  // This shows whether the files of a snapshot can be told from others.
+  if (t.has("compaction")) t.if_snapshot_action([] {}, [&] { t.write_for_snapshot(first, {}); });
   t.sweep_calls([&t, crash] {
     const Node victim = strike_in_transition(t, t.carry_on(t.all()), crash);
     t.end_strike(victim);
@@ -185,7 +199,8 @@ Topic durability_tests() {
        .advice = "Look at whether the log is synced before a follower replies, and before the leader counts "
                  "itself.",
        .variants = {"plain", "leader", "at-once", "at-once+leader", "idle"},
-       .script = synced_write},
+       .script = synced_write,
+       .special_case_of = "power-loss"},
       {.name = "synced-compaction",
        .title = "Writes after a snapshot are durable",
        .failure = {"A write went missing after a snapshot and a power loss", missing_writes()},
@@ -194,7 +209,8 @@ Topic durability_tests() {
        .advice = "Look at whether new files and their directory are synced before the old ones are dropped.",
        .variants = {"plain", "install", "leader"},
        .script = synced_compaction,
-       .relies_on = {"synced-write"}},
+       .relies_on = {"synced-write"},
+       .special_case_of = "power-loss"},
       {.name = "synced-truncation",
        .title = "Writes after a truncation are durable",
        .failure = {"A write went missing after a truncation and a power loss", missing_writes()},
@@ -204,17 +220,19 @@ Topic durability_tests() {
        .advice = "Look at whether a truncation is synced, and lowers the index that counts as synced.",
        .variants = {"plain"},
        .script = synced_truncation,
-       .relies_on = {"synced-write"}},
+       .relies_on = {"synced-write"},
+       .special_case_of = "power-loss"},
       {.name = "torn-write",
        .title = "Recovery leaves a sound log",
        .failure = {"Recovery from a torn write led to wrong data", wrong_data()},
-       .story = "A node loses power five to twelve times, until a write is torn. It takes another write after each "
-                "loss, and then restarts.",
+       .story = "A node loses power up to 14 times, until a file that it reads at its start is torn. It then leads, "
+                "appends a write, and restarts again.",
        .source = "Ongaro's thesis, section 3.8",
        .advice = "Look at whether recovery cuts a torn tail off the file before it appends.",
-       .variants = {"plain", "leader"},
+       .variants = {"leader", "plain"},
        .script = torn_write,
-       .relies_on = {"synced-write"}},
+       .relies_on = {"synced-write"},
+       .has_telling_control = true},
       {.name = "crash-point",
        .title = "A node recovers from a crash at any file call",
        .failure = {"A crash between two file calls led to wrong data", wrong_data()},

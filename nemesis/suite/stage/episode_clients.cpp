@@ -38,12 +38,16 @@ bool was_starting(const Event& completion) {
   return completion.extra.get(silent_client_field) == Value(client_is_starting);
 }
 
-void add_to_receipt(const ClientRequest& request, const Event& completion) {
+void add_to_receipt(const ClientRequest& request, std::int64_t written, const Event& completion) {
   Receipt& receipt = *request.receipt;
   --receipt.waiting;
   if (completion.type == EventType::ok) {
     ++receipt.acknowledged;
-    if (request.kind == ClientRequest::Kind::read) receipt.values[request.key] = completion.value;
+    if (request.kind == ClientRequest::Kind::read) {
+      receipt.values[request.key] = completion.value;
+    } else {
+      receipt.written = written;
+    }
   } else if (error_has(completion, {"onnection refused", "not sent:"}) || was_starting(completion)) {
     ++receipt.undelivered;
   } else if (error_has(completion, {"imeout", "timed out", "eadline", "no answer", "HTTP 504"})) {
@@ -203,8 +207,9 @@ Event EpisodeClients::invocation_of(const ClientRequest& request) {
   if (request.kind == remove && deletes_) return {.f = "delete", .key = key};
   if (request.kind == ClientRequest::Kind::swap && swaps_)
     return {.f = "cas", .key = key, .value = Value::list({last_written_value_, ++last_value_})};
-  if (!has_strings_) return {.f = "write", .key = key, .value = ++last_value_};
-  return {.f = request.kind == append ? "append" : "put", .key = key, .value = fmt::format("{},", ++last_value_)};
+  const std::int64_t number = request.repeats != 0 ? request.repeats : ++last_value_;
+  if (!has_strings_) return {.f = "write", .key = key, .value = number};
+  return {.f = request.kind == append ? "append" : "put", .key = key, .value = fmt::format("{},", number)};
 }
 
 std::vector<Event> EpisodeClients::take(Instant now, const NodeName& leader, const Nodes& reachable,
@@ -234,6 +239,7 @@ std::vector<Event> EpisodeClients::take(Instant now, const NodeName& leader, con
     if (client) {
       Event& invocation = invocations.emplace_back(invocation_of(*next).with(addressee_field, node));
       if (next->value_size > 0) invocation = invocation.with(value_size_field, next->value_size);
+      if (next->counts == ClientRequest::Counts::value) invocation = invocation.with(awaits_write_field, true);
       if (next->stays) invocation = invocation.with(stays_field, true);
       if (next->loses_reply_within > Duration())
         invocation = invocation.with(loses_reply_field, next->loses_reply_within.count());
@@ -245,7 +251,7 @@ std::vector<Event> EpisodeClients::take(Instant now, const NodeName& leader, con
       }
       invocation.process =
           first_addressed_process + static_cast<Process>(*client) + retirements_[*client] * most_addressed_clients;
-      flights_.emplace(*client, Flight{*next, node, now, last_value_});
+      flights_.emplace(*client, Flight{*next, node, now, next->repeats != 0 ? next->repeats : last_value_});
       if (next->effort == ClientRequest::Effort::backlog) ++unanswered_backlog_;
     }
     next = client || !is_awaited(*next) ? waiting_.erase(next) : std::next(next);
@@ -268,12 +274,12 @@ Event EpisodeClients::as_recorded(Event completion) {
   const auto flight = flights_.find(addressed_client_of(completion.process));
   if (completion.process < first_addressed_process || flight == flights_.end()) return completion;
   const ClientRequest& request = flight->second.request;
-  if (request.receipt) add_to_receipt(request, completion);
+  if (request.receipt) add_to_receipt(request, flight->second.value, completion);
   const bool is_ok = completion.type == EventType::ok;
   if (request.counts == value && is_ok && service::is_absent(completion.value)) {
     completion.type = EventType::fail;
     completion.value = {};
-    return completion.with("error", no_value_yet);
+    return completion.with("error", no_value_yet).with(lacks_write_field, true);
   }
   if (request.counts == no_answer || (request.counts == acknowledgement && !is_ok)) {
     completion.type = EventType::info;

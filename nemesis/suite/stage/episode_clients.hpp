@@ -1,6 +1,7 @@
 // EpisodeClients: the reads and writes that episodes send to chosen nodes, as addressed operations. Pure; one thread.
 //
-// They are of the workload's kind, on keys of their own, and no value is written twice. That works for values and sets.
+// They are of the workload's kind, on keys of their own, and no value is written twice unless a request asks for that.
+// That works for values and sets.
 // Under any other workload nothing is sent, and a write of the workload's own clients stands in for each awaited one.
 #pragma once
 
@@ -20,6 +21,7 @@ struct Receipt {
   int undelivered = 0;  // The node could not be reached.
   int timed_out = 0;
   std::map<std::uint64_t, Value> values = {};  // by key, of the reads that succeeded
+  std::int64_t written = 0;                    // the number in the value of the last write that was acknowledged
 
   [[nodiscard]] int arrived() const { return sent - undelivered; }
   [[nodiscard]] int taken() const { return arrived() - refused; }
@@ -55,6 +57,7 @@ struct ClientRequest {
   std::optional<std::size_t> client = {};  // Only this one may send it.
   Duration loses_reply_within = {};        // Not zero: see loses_reply_field.
   bool prompts_resend = false;             // see prompts_resend_field
+  std::int64_t repeats = 0;                // Not zero: a `put` writes this Receipt::written again.
 };
 
 class EpisodeClients {

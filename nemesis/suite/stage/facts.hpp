@@ -12,6 +12,7 @@ namespace faultline::suite {
 enum class Fact : std::uint8_t {
   concurrent_writes,
   write_taken,
+  value_repeated,
   client_waited,
   stale_node_asked,
   write_resent,
@@ -50,6 +51,7 @@ inline std::string_view text_of(Fact fact) {
   static constexpr auto texts = std::to_array<std::string_view>({
       "concurrent writes were acknowledged",
       "a leader took a write",
+      "a leader without a majority was sent the value that its key already had",
       "a client still waited when its leader was deposed",
       "the operation reached a node that had not applied the last write",
       "a write that was sent again was acknowledged",
@@ -73,7 +75,7 @@ inline std::string_view text_of(Fact fact) {
       "the node was stopped, and started again",
       "the node lost power after a write had counted on it",
       "the node lost power while it stored a write",
-      "a power loss tore a write",
+      "a node read a file that a power loss had torn",
       "a write to the disk failed",
       "the leader got the member change while it led",
       "the leader stayed in office after a transfer",

@@ -74,13 +74,16 @@ struct TestState {
   std::vector<std::uint64_t> large_keys;
   std::vector<std::function<void()>> background;       // the clients that keep working during other steps
   std::set<NodeName> doubtful;                         // their removal was requested
+  NodeName laggard;                                    // It does not catch up, and the majority now needs it.
   std::set<NodeName> partitioned;                      // clients avoid them
   bool has_voter = false, has_learner = false;         // the spare node
   std::vector<std::uint64_t> keys;                     // that were written; the last is the one that steps read
   std::map<NodeName, std::int64_t> commit_marks;       // a leader's commit index when it won, or last took a write
   std::shared_ptr<composed::Receipt> waiting_clients;  // of the last writes that a leader was offered
   std::shared_ptr<composed::Receipt> resent_write;     // of the write whose reply is lost
-  Id transfer = 0;                                     // the last request for one
+  std::uint64_t repeated_key = 0;                      // with the first write of that key
+  std::shared_ptr<composed::Receipt> repeated_write;
+  Id transfer = 0;  // the last request for one
   std::int64_t transfer_term = 0;
   std::int64_t elected_term = 0;  // of the last election that a step has steered
   std::optional<FirstChange> first_change;

@@ -4,12 +4,14 @@
 #include "drawing/draw.hpp"
 #include "history/stored_fields.hpp"
 #include "nemesis/suite/stage/stage.hpp"
+#include "requests.hpp"
 #include "scenario.hpp"
 
 namespace faultline::suite {
 namespace {
 
-Fault fault_at_call(const Stage& stage, const NodeName& node, CallFault fault, std::uint64_t nth) {
+Fault fault_at_call(const Stage& stage, const NodeName& node, CallFault fault, std::uint64_t nth,
+                    bool is_from_snapshot) {
   std::vector<Value::Entry> parameters{{"nth", stored_fields::count_value(nth)}};
   if (fault == CallFault::hold) {
     parameters.emplace_back("latency", exact(rounded(stage.elections(12))));
@@ -20,6 +22,7 @@ Fault fault_at_call(const Stage& stage, const NodeName& node, CallFault fault, s
   if (!setting.files.empty()) parameters.emplace_back("file", Rng(setting.episode.seed).pick(setting.files));
   if (fault == CallFault::error) return composed::fault_on({node}, "io_error", std::move(parameters));
   parameters.emplace_back("disk", fault == CallFault::kill ? "keep" : "lose_unsynced");
+  if (is_from_snapshot) parameters.emplace_back("from_snapshot", true);
   parameters.emplace_back("until_caught_up", true);  // so that a node which is down can take it
   // Meanwhile another thread may do what ought to wait for the call, such as dropping the log or sending a reply.
   parameters.emplace_back("hold", exact(rounded(stage.elections(0.1))));
@@ -47,9 +50,39 @@ void sweep_from(Stage& stage, std::uint64_t call, std::uint64_t last,
   });
 }
 
+// The batches are small, since a node that is down for long would need a snapshot afterwards, which is another story.
+// Their writes are concurrent, so that the log has entries behind the snapshot.
+void write_until_compaction(Stage& stage, const NodeName& node, const NodeName& leader,
+                            std::optional<std::int64_t> earlier_mark, int written) {
+  constexpr int batch = 6, most_writes = 500;
+  if (stage.is_down(node) || snapshot_mark(stage, node) != earlier_mark) return;
+  if (written >= most_writes) return stage.miss(node + " was not seen to take a snapshot");
+  write_fillers(stage, leader, batch);
+  stage.let_react(node);
+  stage.then([=, &stage] { write_until_compaction(stage, node, leader, earlier_mark, written + batch); });
+}
+
 }  // namespace
 
 void Scenario::strike_call(const Node& node, CallFault fault, int nth) {
+  arm_strike(node, fault, nth, /*is_from_snapshot=*/false);
+}
+
+void Scenario::strike_compaction(const Node& node, const Node& leader, CallFault crash) {
+  const auto by_action = [&] {
+    strike_call(node, crash);
+    provoke_snapshot(node, leader);
+  };
+  // Otherwise the sweep would spend its first calls on the appends before the snapshot.
+  const auto by_writes = [&] {
+    arm_strike(node, crash, 0, /*is_from_snapshot=*/true);
+    add([=](Stage& stage) { write_until_compaction(stage, *node, *leader, snapshot_mark(stage, *node), 0); });
+  };
+  if_snapshot_action(by_action, by_writes);
+  await_strike(node, leader);
+}
+
+void Scenario::arm_strike(const Node& node, CallFault fault, int nth, bool is_from_snapshot) {
   if (is_control_) return;
   const bool crashes = fault == CallFault::kill || fault == CallFault::power_loss;
   needs_.groups.insert(crashes ? "crash" : "disk");
@@ -60,9 +93,11 @@ void Scenario::strike_call(const Node& node, CallFault fault, int nth) {
   add([=](Stage& stage) {
     constexpr std::array by_fault{"be held", "be killed", "lose power", "get an I/O error"};
     const std::uint64_t call = nth > 0 ? static_cast<std::uint64_t>(nth) : stage.state().swept_call;
-    stage.tell(fmt::format("{} will {} at its file call {} from now.", *node,
-                           by_fault.at(static_cast<std::size_t>(fault)), call));
-    stage.state().strikes[*node] = stage.inject(fault_at_call(stage, *node, fault, call));
+    const bool awaits_snapshot = is_from_snapshot && stage.disk(*node).value_or(DiskActivity()).snapshot_files > 0;
+    stage.tell(fmt::format("{} will {} at its file call {} from {}.", *node,
+                           by_fault.at(static_cast<std::size_t>(fault)), call,
+                           awaits_snapshot ? "its next snapshot on" : "now"));
+    stage.state().strikes[*node] = stage.inject(fault_at_call(stage, *node, fault, call, awaits_snapshot));
   });
 }
 

@@ -37,6 +37,7 @@ class LeaderRotation : public std::enable_shared_from_this<LeaderRotation> {
                              [&](const NodeName& node) { return std::pair(node != leader, stage_.commit(node)); });
     majority.resize(majority.size() / 2 + 1);
     stage_.tell(majority[1] + " does not catch up.");
+    if (stage_.commit(majority[1]) < stage_.commit(leader)) stage_.state().laggard = majority[1];
     stage_.demand_progress(majority, {});
   }
 

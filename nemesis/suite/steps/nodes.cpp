@@ -18,11 +18,11 @@ bool has_counted(const Value& report, const char* counter) {
 // A node that keeps a write in its own memory leaves no trace on the disk, so an acknowledgement counts too.
 void note_loss_during_writes(Stage& stage, const NodeName& node, const composed::Receipt& writes) {
   const Value report = stage.nemesis().report(stage.state().absences.at(node));
-  if (has_counted(report, "held_syncs") || has_counted(report, "rolled_back_pages") || writes.acknowledged > 0)
-    stage.see(Fact::power_lost_during_write);
-  if (!has_counted(report, "torn_files")) return;
-  stage.see(Fact::write_torn);
-  stage.tell(fmt::format("That tears a write of {}.", node));
+  const bool was_storing = has_counted(report, "held_syncs") || has_counted(report, "rolled_back_pages");
+  // A node also stores other things, such as its commit index.
+  if ((was_storing && writes.taken() > 0) || writes.acknowledged > 0) stage.see(Fact::power_lost_during_write);
+  if (const Value& torn = report.get("torn"); torn.is_string())
+    stage.tell(fmt::format("That tears {} of {}.", torn.as_text(), node));
 }
 
 }  // namespace
@@ -105,6 +105,24 @@ void Scenario::start(const Node& node) {
       stage.see(Fact::restarted);
       stage.tell(*node + " runs again.", {Changed::runs_again, {*node}});
     });
+  });
+}
+
+void Scenario::start_after_tear(const Node& node) {
+  add([=, starting = take_steps_of([&] { start(node); })](Stage& stage) {
+    const auto torn_files_read = [=, &stage] { return stage.disk(*node).value_or(DiskActivity()).torn_files_read; };
+    const auto absence = stage.state().absences.find(*node);
+    const bool is_torn =
+        absence != stage.state().absences.end() && has_counted(stage.nemesis().report(absence->second), "torn_files");
+    const std::uint64_t before = torn_files_read();
+    take(starting, stage);
+    if (!is_torn) return;
+    stage.await([=] { return torn_files_read() > before; }, stage.elections(0.1),
+                [=, &stage](bool was_read) {
+                  if (was_read) return stage.see(Fact::write_torn);
+                  stage.state().obstacles[Fact::write_torn] =
+                      "the power losses tore only files that " + *node + " did not read when it started";
+                });
   });
 }
 

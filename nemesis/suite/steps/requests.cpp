@@ -313,8 +313,11 @@ void Scenario::await_answers(const Node& node) {
 
 void Scenario::let_answer(const Node& node, double elections) {
   add([=](Stage& stage) {
-    stage.await([=, &stage] { return stage.clients().in_flight(*node, Request::Kind::append) == 0; },
-                stage.elections(elections));
+    const auto has_answered = [=, &stage] {
+      const composed::EpisodeClients& clients = stage.clients();
+      return clients.in_flight(*node, Request::Kind::append) + clients.in_flight(*node, Request::Kind::put) == 0;
+    };
+    stage.await(has_answered, stage.elections(elections));
   });
 }
 

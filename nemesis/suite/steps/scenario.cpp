@@ -93,6 +93,12 @@ void Scenario::take(const std::vector<Step>& steps, Stage& stage) {
   for (const Step& step : steps) stage.then([step, &stage] { step(stage); });
 }
 
+void Scenario::if_seen(Fact fact, const std::function<void()>& steps) {
+  add([fact, optional = take_steps_of(steps)](Stage& stage) {
+    if (stage.state().facts.at(fact)) take(optional, stage);
+  });
+}
+
 void Scenario::unless_seen(Fact fact, const std::function<void()>& steps) {
   add([fact, optional = take_steps_of(steps)](Stage& stage) {
     if (!stage.state().facts.at(fact)) take(optional, stage);

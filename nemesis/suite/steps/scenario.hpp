@@ -63,7 +63,8 @@ class Scenario {
   void unless_taken(const std::function<void()>& first, const std::function<void()>& second);
   // The same, but they begin on a level cluster, whose leader has changed parts with the first node of cluster().
   void try_twice(const std::function<void()>& first, const std::function<void()>& second);
-  // The steps are played only if that decisive fact has not been seen before the first of them.
+  // The steps are played only if that decisive fact has been seen before the first of them, or only if it has not.
+  void if_seen(Fact fact, const std::function<void()>& steps);
   void unless_seen(Fact fact, const std::function<void()>& steps);
   // The script needs no measurement that would disturb the cluster before it.
   void skip_calibration() { needs_.basics.erase(Basic::reconnection); }
@@ -294,6 +295,14 @@ class Scenario {
   // clients. Every answer counts, until hang_up().
   void ask_stale_node(KeyOperation operation, const Node& node);
 
+  // --- repeated_values.cpp: a write that seems to have nothing to do ---
+  // The leader acknowledges a value for a new key. The other two steps are about that key.
+  void write_value_to_repeat(const Node& leader);
+  void overwrite_repeated_value(const Node& leader);
+  // The node is sent that first value again. Only an acknowledgement counts, and not even that while the value is
+  // current: a leader with a lease may rightly skip such a write.
+  void repeat_value(const Node& node, bool is_current = false);
+
   // --- resending.cpp: a client that has lost a reply ---
   // The client discards the reply to this write, and waits for resend(). Nothing waits for the write.
   void write_and_lose_reply(const Node& leader);
@@ -380,6 +389,8 @@ class Scenario {
   void cut_power_during_writes(const Node& node, const Node& leader, const std::string& disk = "lose_unsynced");
   // Ends any of these five, if the node has had one.
   void start(const Node& node);
+  // The same after a power loss. It sees whether the node reads a file that the loss has torn.
+  void start_after_tear(const Node& node);
   void restart(const Node& node);
   void restart_all(bool cuts_power);
   // What a node knows must outlast the words `compact`, `restart` and `power` of the variant.
@@ -393,6 +404,8 @@ class Scenario {
   // --- file_calls.cpp ---
   // The fault waits for the node's n-th file call from now on, while the story goes on. 0 is the call of a sweep.
   void strike_call(const Node& node, CallFault fault, int nth = 0);
+  // The same for a call of the node's next compaction, which it brings about and awaits.
+  void strike_compaction(const Node& node, const Node& leader, CallFault crash);
   // Waits until the node has crashed or caught up, but not for long.
   void await_strike(const Node& node, const Node& leader);
   // A held call continues, and a node that has crashed starts again.
@@ -487,6 +500,7 @@ class Scenario {
   // Returns the number of messages that it has counted, for later steps. With a kind, only those count.
   std::shared_ptr<int> watch_exchange(std::optional<MessageKind> kind, int nth, bool keeps, const Exchange& exchange);
   Node add_member(bool votes);
+  void arm_strike(const Node& node, CallFault fault, int nth, bool is_from_snapshot);
   void change_version(const Node& node, std::size_t version);
   // Returns the steps that the function has added, instead of keeping them.
   std::vector<Step> take_steps_of(const std::function<void()>& steps);

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "nemesis/suite/stage/stage.hpp"
+#include "requests.hpp"
 #include "scenario.hpp"
 
 namespace faultline::suite {
@@ -72,23 +73,6 @@ void delete_once(Stage& stage, const NodeName& leader) {
   });
 }
 
-void write_fillers(Stage& stage, const NodeName& leader, std::uint64_t writes) {
-  const Setting& setting = stage.setting();
-  const bool is_scripted = setting.episode.is_scripted();
-  const Duration time_for_a_write = std::chrono::milliseconds(is_scripted ? 60 : 4);
-  for (std::uint64_t n = 0; n < writes; ++n)
-    stage.clients().send({composed::ClientRequest::Kind::put, setting.filler_keys[n % setting.filler_keys.size()],
-                          is_scripted ? leader : NodeName()});
-  // Only reads can show that a node has lost one of these. The last key stays the last.
-  std::vector<std::uint64_t>& audited = stage.state().keys;
-  if (is_scripted && !setting.sees_digests && std::ranges::count(audited, setting.filler_keys.front()) == 0)
-    audited.insert(audited.begin(), setting.filler_keys.begin(), setting.filler_keys.end());
-  const auto is_done = [&stage] { return stage.clients().is_done(); };
-  stage.await([=, &stage] { return is_done() || (is_scripted && !stage.status(leader).leads()); },
-              stage.patience(4) + time_for_a_write * static_cast<Duration::rep>(writes));
-  stage.require(is_done, {}, leader + " did not commit the writes for a snapshot");
-}
-
 // An episode may meet any system, with its usual threshold and without a known leader.
 void write_until_dropped(Stage& stage, const NodeName& leader, const Nodes& nodes, const BeforeSnapshot& before,
                          std::uint64_t written) {
@@ -149,6 +133,23 @@ void ask_for_snapshot(Stage& stage, const NodeName& node, bool must_succeed) {
 }
 
 }  // namespace
+
+void write_fillers(Stage& stage, const NodeName& leader, std::uint64_t writes) {
+  const Setting& setting = stage.setting();
+  const bool is_scripted = setting.episode.is_scripted();
+  const Duration time_for_a_write = std::chrono::milliseconds(is_scripted ? 60 : 4);
+  for (std::uint64_t n = 0; n < writes; ++n)
+    stage.clients().send({composed::ClientRequest::Kind::put, setting.filler_keys[n % setting.filler_keys.size()],
+                          is_scripted ? leader : NodeName()});
+  // Only reads can show that a node has lost one of these. The last key stays the last.
+  std::vector<std::uint64_t>& audited = stage.state().keys;
+  if (is_scripted && !setting.sees_digests && std::ranges::count(audited, setting.filler_keys.front()) == 0)
+    audited.insert(audited.begin(), setting.filler_keys.begin(), setting.filler_keys.end());
+  const auto is_done = [&stage] { return stage.clients().is_done(); };
+  stage.await([=, &stage] { return is_done() || (is_scripted && !stage.status(leader).leads()); },
+              stage.patience(4) + time_for_a_write * static_cast<Duration::rep>(writes));
+  stage.require(is_done, {}, leader + no_writes_for_snapshot);
+}
 
 void Scenario::compact(const Node& node) {
   needs_.compaction = true;

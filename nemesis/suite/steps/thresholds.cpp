@@ -7,19 +7,13 @@
 #include <algorithm>
 
 #include "nemesis/suite/stage/stage.hpp"
+#include "requests.hpp"
 #include "scenario.hpp"
 
 namespace faultline::suite {
 namespace {
 
 constexpr int most_writes = 500;  // for one snapshot
-
-// It changes with each snapshot of the node. Empty if those cannot be seen.
-std::optional<std::int64_t> snapshot_mark(const Stage& stage, const NodeName& node) {
-  if (const auto dropped = stage.status(node).snapshot) return dropped;
-  if (const auto disk = stage.disk(node)) return static_cast<std::int64_t>(disk->snapshot_files);
-  return std::nullopt;
-}
 
 // A node that commits several writes at once may overshoot its threshold, so each is awaited.
 void write_filler(Stage& stage, const NodeName& leader, std::int64_t number) {
@@ -28,7 +22,7 @@ void write_filler(Stage& stage, const NodeName& leader, std::int64_t number) {
   stage.clients().send({composed::ClientRequest::Kind::put, key, leader});
   const auto is_done = [&stage] { return stage.clients().is_done(); };
   stage.await([=, &stage] { return is_done() || !stage.status(leader).leads(); }, stage.patience(4));
-  stage.require(is_done, {}, leader + " did not commit the writes for a snapshot");
+  stage.require(is_done, {}, leader + no_writes_for_snapshot);
 }
 
 // Writes until the leader takes a snapshot, and once more if that has not shown its threshold.
@@ -79,6 +73,12 @@ void write_until_due_in(Stage& stage, const NodeName& leader, std::int64_t entri
 }
 
 }  // namespace
+
+std::optional<std::int64_t> snapshot_mark(const Stage& stage, const NodeName& node) {
+  if (const auto dropped = stage.status(node).snapshot) return dropped;
+  if (const auto disk = stage.disk(node)) return static_cast<std::int64_t>(disk->snapshot_files);
+  return std::nullopt;
+}
 
 void Scenario::if_snapshot_action(const std::function<void()>& steps, const std::function<void()>& otherwise) {
   needs_.snapshot = needs_.compaction = needs_.threshold_will_do = true;

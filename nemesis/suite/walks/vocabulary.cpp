@@ -60,6 +60,12 @@ void delay_one_message(Scenario& t, Cast& c) {
   t.bypass_kept({c.leader, c.node});
 }
 
+void repeat_replaced_value(Scenario& t, Cast& c) {
+  t.write_value_to_repeat(c.leader);
+  t.overwrite_repeated_value(commit_without(t, c));
+  t.repeat_value(c.node);
+}
+
 void admit_spare(Scenario& t, const Cast& c, bool votes) {
   t.connect_spare(c.leader);
   if (votes && c.has_learner) return t.promote(c.leader);
@@ -123,6 +129,7 @@ constexpr auto all_step_kinds = std::to_array<StepKind>({
     {"commit-unannounced", "NODE does not learn of a commit that it has helped with", [](Scenario& t, Cast& c) { t.commit_unannounced(c.leader, c.node); }, runs | follows},
 
     {"write", "NODE is sent N writes", [](Scenario& t, Cast& c) { t.write_and_wait(c.node, c.number); }},
+    {"repeat-value", "NODE misses a write, and is sent the value that it still has", repeat_replaced_value, runs | leaves_out | has_quorum},
     {"stream", "NODE is sent a stream of writes", [](Scenario& t, Cast& c) { t.write_steadily(c.node, 0.5); }},
     {"large-write", "the leader is sent a large value", [](Scenario& t, Cast& c) { t.write_large_value(c.leader); }},
     {"read", "each node is read", [](Scenario& t, Cast&) { t.read_everywhere(); }},

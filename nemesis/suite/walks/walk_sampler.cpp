@@ -54,6 +54,7 @@ constexpr auto walk_grammar = std::to_array<Production>({
     {"absence", 4, "isolate|isolate|kill|pause|delay-to|tear:other"},
     {"absence", 4, "isolate|isolate|delay-to|delay-from|lose-to:leader write:leader:1|6|30 commit-without:leader"},
     {"absence", 2, "pause|pause|kill|cut-power|tear:leader commit-without:leader"},
+    {"absence", 1, "repeat-value:leader"},
     {"absence", 1, "isolate:leader remove:ANY commit-without:leader"},
     {"missed", 5, "outgrow:other commit-without:other?"},
     {"missed", 3, "lag:other:EDGE snapshot:leader snapshot:partner?"},

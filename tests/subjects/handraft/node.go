@@ -147,7 +147,7 @@ func (n *Node) recover() {
 		}
 	}
 	// Writing the log anew drops a torn tail, and makes all that was read durable.
-	if !planted("torn-tail") || !n.log.reopen(s.Index) {
+	if !planted("torn-tail") && !planted("leader-torn-tail") || !n.log.reopen(s.Index) {
 		n.log.rebase(s.Index, s.Term)
 	}
 	n.config = n.configAt(n.log.last())

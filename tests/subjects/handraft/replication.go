@@ -135,6 +135,9 @@ func (n *Node) send(p *progress) {
 	p.busy, p.sentAt, p.sentRound = true, time.Now(), n.round
 	t := ticket{p.serial, n.round}
 	prev, limit := p.next-1, n.Batch
+	if prev < n.log.base.Index && planted("unsent-snapshot") {
+		prev = n.log.base.Index
+	}
 	if prev < n.log.base.Index {
 		if !p.unreachable {
 			n.sendChunk(p, t)
@@ -317,6 +320,10 @@ func (n *Node) accept(entries []Entry) {
 		n.persist(n.term, 0)
 	}
 	n.log.write(entries...)
+	if planted("leader-torn-tail") {
+		// A follower writes its whole log anew, and so repairs it.
+		n.log.rebase(n.log.base.Index, n.log.base.Term)
+	}
 	for _, e := range entries {
 		if e.Config != nil {
 			n.setConfig(*e.Config)

@@ -176,6 +176,9 @@ func (n *Node) propose(ctx context.Context, e Entry) Outcome {
 		return NotDone
 	}
 	index, w := n.appendEntry(e), &waiter{n.term, Unknown}
+	if c := e.Command; planted("same-value") && c != nil && c.Op == "put" && n.kv.Data[c.Key] == c.Value {
+		return Done
+	}
 	if planted("early-answer") {
 		return Done
 	}

@@ -55,6 +55,9 @@ func (n *Node) takeSnapshot(keep int) {
 	}
 	if n.applied > n.snapshot.index {
 		s := Snapshot{n.applied, n.log.at(n.applied).Term, n.configAt(n.applied), n.kv, 0}
+		if planted("compacts-first") && n.applied-keep > n.log.base.Index {
+			n.log.rebase(n.applied-keep, n.log.at(n.applied-keep).Term)
+		}
 		if planted("dated-snapshot") {
 			s.Taken = time.Now().UnixMicro()
 		}

@@ -216,6 +216,7 @@ struct Description {
   std::vector<OptionDefault> defaults;  // those of one workload first
   std::vector<Action> actions;
   bool is_durable = true;  // it promises to keep acknowledged writes
+  bool takes_snapshots = true;
   NodeDescription node;
   std::vector<Probe> form;
   std::optional<Probe> formed;  // [cluster] ready

@@ -96,6 +96,8 @@ constexpr ReferenceRow kind_parameters[] = {
     {"crash_point", "nth", "The occurrence that counts. Default: 1"},
     {"crash_point", "edge", "`before` (default) or `after` the call"},
     {"crash_point", "hold", "How long the call waits before the crash, while the daemon's other threads continue"},
+    {"crash_point", "from_snapshot",
+     "If `true`, the calls of `any` count only from the first on a file with `snap` or `checkpoint` in its path"},
     {"crash_point", "until_caught_up",
      "If `true`, it stays armed on a live cluster until the followers have caught up"},
     {"crash_point", "file", "A glob, such as `wal/*`. Default: any file"},

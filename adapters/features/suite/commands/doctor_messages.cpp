@@ -14,7 +14,7 @@ namespace faultline::cli {
 std::vector<systems::Finding> findings_of_messages(live::Target& target) {
   using enum systems::Finding::State;
   const wire::Reader& reader = *runner::reader_of(target);
-  // The setup has waited for an election and a write, whose commit the next heartbeat announces.
+  // The next heartbeat announces the commit of the write that the doctor has made.
   for (int waits = 0; waits < 20 && !reader.summary().checks.contains("commit-majority"); ++waits)
     std::this_thread::sleep_for(std::chrono::milliseconds(50));
   const MessageSummary summary = reader.summary();

@@ -145,6 +145,8 @@ campaign::SuiteOffer offer_to_suite(const campaign::Options& given, const runner
   if (offer.compaction.empty()) offer.compaction_lack = "the system has no action named snapshot";
   if (has_maelstrom_nodes(system))
     offer.snapshot_lack = offer.compaction_lack = "the snapshots of these nodes cannot be seen";
+  if (described && !described->takes_snapshots)
+    offer.snapshot_lack = offer.compaction_lack = "the description says snapshots = false";
   if (!runner::episode_options(config, {}).adds_without_vote) offer.learner_lack = "[membership] has no `promote`";
   offer.hides_roles = hides_roles(system);
   offer.hides_snapshots = described && described->node.status.value_or(systems::StatusDescription()).snapshot.empty();

@@ -174,10 +174,15 @@ std::vector<BrokenRule> broken_rules_in(const SuiteCases& cases) {
     if (groups.contains(symptom) && groups.contains(cause))
       std::ranges::copy(groups.extract(symptom).mapped(), std::back_inserter(groups.at(cause)));
   };
-  // A wrong comparison also shows across restarts, and what a restart loses is also lost with the power.
+  const auto follows_tear = [](const Sighted& one) { return one.first->test == "torn-write"; };
+  // A wrong comparison also shows across restarts. What a restart loses is also lost with the power, unless it lay
+  // behind a torn record.
   for (const RaftRuleInfo& info : raft_rules()) {
-    for (const Interruption worse : {Interruption::power_loss, Interruption::disk_error})
-      merge({info.rule, worse}, {info.rule, Interruption::restart});
+    const Key restarts(info.rule, Interruption::restart);
+    const bool needs_tear = groups.contains(restarts) && std::ranges::all_of(groups.at(restarts), follows_tear);
+    for (const Interruption worse : {Interruption::power_loss, Interruption::disk_error}) {
+      if (!needs_tear) merge({info.rule, worse}, restarts);
+    }
     if (info.rule == RaftRule::entries_stay) continue;  // A node may lose entries in several ways.
     for (const Interruption any : {Interruption::restart, Interruption::power_loss, Interruption::disk_error})
       merge({info.rule, any}, {info.rule, Interruption::nothing});

@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "history/base/amounts.hpp"
+#include "history/base/parse_number.hpp"
 #include "history/base/phrases.hpp"
 #include "order/turns.hpp"
 
@@ -55,6 +56,18 @@ bool is_played_with(const ChosenVariant& variant, const SettingsChoice& choice, 
 Options settings_for(const suite::Needs& needs, const SettingsChoice& choice, const SuiteOffer& offer) {
   Options settings = choice.settings;
   if (offer.other_workloads.contains(needs.function)) settings["workload"] = offer.other_workloads.at(needs.function);
+  return settings;
+}
+
+// Each number that is named like a threshold gets its largest value.
+Options rare_snapshots_of(const SuiteOffer& offer) {
+  Options settings;
+  for (const auto& [name, values] : offer.parameters) {
+    const auto number = [](const std::string& value) { return parse_number<std::uint64_t>(value); };
+    const std::string& largest = *std::ranges::max_element(values, {}, number);
+    const bool is_threshold = name.contains("snap") || name.contains("compact") || name.contains("checkpoint");
+    if (is_threshold && number(largest)) settings["parameters." + name] = largest;
+  }
   return settings;
 }
 
@@ -226,6 +239,7 @@ SuiteCases enumerate_cases(const std::vector<ChosenVariant>& variants, const Sui
                     .restart = variant.restart.value_or(restart_at_turn(rank, variant, offer)),
                     .compaction = uses_action ? offer.compaction : "",
                     .settings = settings_for(needs, choices[turn], offer),
+                    .rare_snapshots = needs.snapshot || needs.compaction ? Options() : rare_snapshots_of(offer),
                     .needs = needs,
                     .watches_files = needs.snapshot && offer.hides_snapshots && !offer.group_lacks.contains("disk"),
                     .client_timeout = needs.patient_clients ? offer.client_timeout : Duration(),

@@ -170,7 +170,7 @@ reports::SuiteReport PlayedSuite::report(const std::string& directory) const {
   }
   const TestMarks marks = marks_of(shown, report);
   report.marks = marks_to_value(marks);
-  report.warnings = warnings;
+  report.warnings.append_range(warnings);
   if (baseline) compare_with(*baseline, shown, marks, report);
   for (const std::string& test : accepted_tests) {
     if (are_tests_named || is_retry || !marks.contains(test) || marks.at(test).kind != TestMark::Kind::passed) continue;

@@ -10,7 +10,15 @@ bool may_cover(const FoundProblem& problem, const Incident& incident) {
   return incident.is_known || !problem.incident->is_known;
 }
 
-bool is_of_final_restart(const Incident& incident) { return incident.circumstance >= Incident::Circumstance::restart; }
+bool is_of_final_restart(const Incident& incident) {
+  return incident.circumstance == Incident::Circumstance::restart ||
+         incident.circumstance == Incident::Circumstance::power_loss;
+}
+
+// Its case may pass all the same.
+bool is_beside_story(const Incident& incident) {
+  return is_of_final_restart(incident) || incident.circumstance == Incident::Circumstance::snapshots;
+}
 
 // One damaged log shows as wrong data in one run, and as a follower that stands still in the next.
 suite::Harms harms_like(suite::Harm harm) {
@@ -27,7 +35,7 @@ std::string_view test_in_doubt(const Incident& incident) {
 
 void add_incidents(FoundProblem& problem, const SuiteCase& one) {
   for (const Incident& incident : one.incidents) {
-    if (is_of_final_restart(incident) || !may_cover(problem, incident)) continue;
+    if (is_beside_story(incident) || !may_cover(problem, incident)) continue;
     if (problem.test != nullptr && incident.circumstance != Incident::Circumstance::fitting) continue;
     problem.findings.insert(incident.all_findings.begin(), incident.all_findings.end());
     if (incident.harm) problem.harms.merge(harms_like(*incident.harm));
@@ -40,8 +48,17 @@ bool is_fundamental_case(const SuiteCase& one) {
   return one.variant == "plain" && suite::find_test(one.test).value()->is_fundamental;
 }
 
-// Nodes retry writes in many stories, and some stories begin a term by a transfer that may fail.
+bool tests_leader_reads(const SuiteCase& one) {
+  return one.variant == suite::leader_reads_variant &&
+         suite::find_test(one.test).value()->proves == suite::Basic::reads;
+}
+
+// Nodes retry writes in many stories, and some stories begin a term by a transfer that may fail. A follower may miss an
+// entry before any snapshot.
 std::string_view better_explanation(const SuiteCase& one) {
+  const bool only_takes_snapshots = one.needs.snapshot && one.test != "snapshot-install";
+  if (one.blame == Blame::own && only_takes_snapshots && one.main_incident().harm == suite::Harm::lag)
+    return "snapshot-install";
   const bool is_such_a_test =
       one.test == "retried-write" || one.test == "resent-write" || one.test == "failed-transfer";
   if (one.blame != Blame::own || suite::is_basic(one.test) || is_such_a_test) return {};
@@ -56,7 +73,7 @@ bool relies_on(const suite::Test& test, const SuiteCase& premise) {
          (test.is_general || std::ranges::count(test.relies_on, premise.test) > 0 || is_fundamental_case(premise));
 }
 
-Problems::Problems(const SuiteCases& cases) : rules_(broken_rules_in(cases)) {
+Problems::Problems(const SuiteCases& cases) : cases_(cases), rules_(broken_rules_in(cases)) {
   const auto has_test = [&](const BrokenRule& rule) {
     return std::ranges::any_of(cases, [&](const SuiteCase& one) { return one.test == rule.test && one.lack.empty(); });
   };
@@ -94,7 +111,7 @@ Problems::Problems(const SuiteCases& cases) : rules_(broken_rules_in(cases)) {
     // Snapshots are proved by a test that comes after some of those that use them.
     const FoundProblem* snapshots =
         one.needs.basics.contains(suite::Basic::snapshots) ? failure_of(suite::Basic::snapshots) : nullptr;
-    if (snapshots != nullptr && one.lack.empty() && one.blame != Blame::own) block(one, *snapshots);
+    if (snapshots != nullptr && one.lack.empty() && one.blame != Blame::own && is_spared(one)) block(one, *snapshots);
     add_unexplained(one);
   }
   for (const FoundProblem& problem : problems_) {
@@ -121,12 +138,35 @@ void Problems::block(const SuiteCase& one, const FoundProblem& problem) {
   blockers_.emplace(&one, static_cast<std::size_t>(&problem - problems_.data()));
 }
 
-const FoundProblem* Problems::failed_premise(const suite::Test& test, const SuiteCase& one) const {
+const FoundProblem* Problems::failed_basic(const SuiteCase& one) const {
   for (const suite::Basic basic : one.needs.basics) {
     if (const FoundProblem* failure = failure_of(basic)) return failure;
   }
-  if (one.blame == Blame::cleared) return nullptr;
+  return nullptr;
+}
+
+// Every play begins with a reconnection and a failover, and so would meet their failure before its story.
+bool Problems::is_spared(const SuiteCase& one) const {
+  const std::optional<suite::Basic> basic = failed_basic(one)->test->proves;
+  if (basic == suite::Basic::reconnection || basic == suite::Basic::failover) return true;
+  return std::ranges::any_of(cases_, [&](const SuiteCase& other) {
+    if (other.test != one.test || !other.lack.empty() || other.is_minor()) return false;
+    // One variant that has met the failure stands for the others.
+    return failed_basic(other) == nullptr ||
+           (&other != &one && one.blame == Blame::cleared && other.blame != Blame::cleared);
+  });
+}
+
+const FoundProblem* Problems::failed_premise(const suite::Test& test, const SuiteCase& one) const {
+  const FoundProblem* basic = failed_basic(one);
+  if (basic != nullptr && is_spared(one)) return basic;
+  const bool is_examined = test.has_telling_control && (one.blame == Blame::suspected || one.blame == Blame::own);
+  if (one.blame == Blame::cleared || is_examined) return nullptr;
   const Incident& incident = one.main_incident();
+  if (basic != nullptr && incident.harm && basic->harms.contains(*incident.harm)) {
+    const bool is_only_of_followers = basic->test->proves == suite::Basic::reads && !basic->has_local_leader_reads;
+    if (!is_only_of_followers || basic->findings.contains(incident.finding)) return basic;
+  }
   for (const FoundProblem& earlier : problems_) {
     if (earlier.test == &test || !may_cover(earlier, incident) || !incident.harm) continue;
     // Only a crash or a broken rule has a cause that is specific enough to stand for one bug.
@@ -220,6 +260,7 @@ void Problems::add_failure(const suite::Test& test, const SuiteCase& one) {
     problem.violation = nullptr;
   }
   problem.is_fundamental = problem.is_fundamental || is_fundamental_case(one);
+  problem.has_local_leader_reads = problem.has_local_leader_reads || tests_leader_reads(one);
   add_incidents(problem, one);
 }
 
@@ -227,6 +268,11 @@ const FoundProblem* Problems::problem_with(const Incident& incident) const {
   const FoundProblem* basic = is_of_final_restart(incident) ? failure_of(suite::Basic::restart) : nullptr;
   if (basic == nullptr && incident.circumstance == Incident::Circumstance::power_loss)
     basic = failure_of(suite::Basic::power_loss);
+  // A majority that needs a follower which is behind serves nothing.
+  if (const FoundProblem* snapshots = failure_of(suite::Basic::snapshots);
+      incident.circumstance == Incident::Circumstance::snapshots && snapshots != nullptr &&
+      snapshots->incident->harm == suite::Harm::lag)
+    basic = snapshots;
   if (basic != nullptr && may_cover(*basic, incident)) return basic;
   const auto same = std::ranges::find_if(problems_, [&](const FoundProblem& problem) {
     // Restarts that are known to be broken are avoided, so they cannot be behind the harm of another case.
@@ -248,7 +294,7 @@ void Problems::add_unexplained(const SuiteCase& one) {
                       !incident->was_alone);
   });
   for (const Incident* incident : incidents) {
-    const FoundProblem* problem = is_of_final_restart(*incident) ? nullptr : blocker_of(one);
+    const FoundProblem* problem = is_beside_story(*incident) ? nullptr : blocker_of(one);
     // Once a test has failed, the harm of its other variants is not examined any further.
     const auto own = std::ranges::find(problems_, suite::find_test(one.test).value(), &FoundProblem::test);
     if (problem == nullptr && own != problems_.end() && incident->circumstance == Incident::Circumstance::fitting)
@@ -256,9 +302,9 @@ void Problems::add_unexplained(const SuiteCase& one) {
     if (problem == nullptr || !may_cover(*problem, *incident)) problem = problem_with(*incident);
     if (problem == nullptr) {
       problem = &problems_.emplace_back(FoundProblem{nullptr, &one, incident, incident->all_findings});
-      if (!is_of_final_restart(*incident)) add_incidents(problems_.back(), one);
+      if (!is_beside_story(*incident)) add_incidents(problems_.back(), one);
     }
-    if (is_of_final_restart(*incident) || one.blame == Blame::cleared || one.blame == Blame::own) continue;
+    if (is_beside_story(*incident) || one.blame == Blame::cleared || one.blame == Blame::own) continue;
     // It has only shown what an earlier test had left on its cluster.
     const bool is_bystander =
         one.blame == Blame::unproved && one.passes > 0 && !one.main_incident().was_alone && problem->test != nullptr;

@@ -1,7 +1,8 @@
 // Problems reduces the incidents of all cases to the distinct problems of a system, and says what each one blocks. Pure.
 //
 // A test that has failed by its own rule is a problem, unless it relies on an earlier one that has failed. So is harm
-// that no test explains, and a rule that the messages break.
+// that no test explains, and a rule that the messages break. A variant that needs a basic which has failed is spared if
+// its test has others. Otherwise it is played, and waits only if it meets that failure.
 #pragma once
 
 #include "broken_rules.hpp"
@@ -16,6 +17,7 @@ struct FoundProblem {
   suite::Harms harms = {};
   bool is_fundamental = false;
   std::shared_ptr<const RuleViolation> violation = {};  // if the messages show it; any case may have been playing
+  bool has_local_leader_reads = false;                  // see tests_leader_reads()
 };
 
 class Problems {
@@ -38,6 +40,8 @@ class Problems {
 
  private:
   [[nodiscard]] const FoundProblem* failed_premise(const suite::Test& test, const SuiteCase& one) const;
+  [[nodiscard]] const FoundProblem* failed_basic(const SuiteCase& one) const;
+  [[nodiscard]] bool is_spared(const SuiteCase& one) const;
   [[nodiscard]] const FoundProblem* problem_with(const Incident& incident) const;
   void add_failure(const suite::Test& test, const SuiteCase& one);
   void add_broken_rule(const BrokenRule& rule, const suite::Test* test, const SuiteCases& cases);
@@ -46,6 +50,7 @@ class Problems {
   void add_unexplained(const SuiteCase& one);
   void block(const SuiteCase& one, const FoundProblem& problem);
 
+  const SuiteCases& cases_;
   const std::vector<BrokenRule> rules_;
   std::vector<FoundProblem> problems_;
   std::map<const SuiteCase*, std::size_t> blockers_;
@@ -54,6 +59,8 @@ class Problems {
 
 // See suite::Test::is_fundamental.
 bool is_fundamental_case(const SuiteCase& one);
+// See suite::leader_reads_variant. Unless it fails too, the other tests of reads get past those of the followers.
+bool tests_leader_reads(const SuiteCase& one);
 // A later test whose mistake can cause the very harm that this case has met; empty if there is none.
 std::string_view better_explanation(const SuiteCase& one);
 // Whether harm in the case `premise` could explain the same harm in the test.

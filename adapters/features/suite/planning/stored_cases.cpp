@@ -15,7 +15,7 @@ void list_fields(auto& io, Incident& incident) {
   io("finding", incident.finding);
   io("findings", incident.all_findings);
   io("known", incident.is_known);
-  io("circumstance", as_index(incident.circumstance, Incident::Circumstance::power_loss));
+  io("circumstance", as_index(incident.circumstance, Incident::Circumstance::snapshots));
   io("alone", incident.was_alone);
   io("directory", incident.directory);
   io("sentence", incident.sentence);
@@ -38,6 +38,8 @@ void list_fields(auto& io, SuiteCase& one) {
   io("variant", one.variant);
   io("restart", one.restart);
   io("settings", one.settings);
+  io("rare_snapshots", one.rare_snapshots);
+  io("avoids_snapshots", one.avoids_snapshots);
   io("named", one.is_named);
   io("runs_alone", one.runs_alone);
   io("lack", one.lack);

@@ -17,6 +17,7 @@ SuiteCase resumed_case(const SuiteCase& planned, SuiteCase stored) {
   if (!planned.lack.empty() || !stored.missing_fault.empty()) stored.lack = planned.lack;
   stored.missing_fault = planned.missing_fault;
   stored.needs = planned.needs;
+  stored.rare_snapshots = planned.rare_snapshots;
   stored.compaction = planned.compaction;
   stored.watches_files = planned.watches_files;
   stored.client_timeout = planned.client_timeout;
@@ -30,6 +31,12 @@ std::string SuiteCase::name() const { return test + ":" + variant + (restart.emp
 
 bool SuiteCase::is_minor() const {
   return std::ranges::count(suite::find_test(test).value()->minor_variants, variant) > 0;
+}
+
+Options SuiteCase::options() const {
+  Options options = avoids_snapshots ? rare_snapshots : Options();
+  options.insert(settings.begin(), settings.end());
+  return options;
 }
 
 bool SuiteCase::fits_rule(const Incident& incident) const {

@@ -22,6 +22,7 @@ struct Incident {
     control,     // in a play without that step
     restart,     // after the test's own audit, when all nodes had been killed
     power_loss,  // the same after a power loss
+    snapshots,   // A lag or a stall, in a story that can also be played with fewer snapshots.
   };
   std::string finding;                      // its id
   std::set<std::string> all_findings = {};  // of that run
@@ -65,6 +66,9 @@ struct SuiteCase {
   std::string restart = {};     // of all nodes after the test: "kill", "power" or empty
   std::string compaction = {};  // see ComposedEpisode
   Options settings = {};        // the options of `run` that the suite has chosen
+  // The parameters that make snapshots rare; empty if there are none, or if its story needs snapshots.
+  Options rare_snapshots = {};
+  bool avoids_snapshots = false;  // It is played with those, and only once on a cluster.
   suite::Needs needs = {};
   bool watches_files = false;  // see suite::watched_files_word
   // Not zero: the clients' usual timeout, which is raised for this case if elections are slow.
@@ -110,6 +114,8 @@ struct SuiteCase {
   // Timers can stay stuck after such a case, so nothing follows it on its cluster.
   [[nodiscard]] bool skews_clocks() const { return needs.groups.contains("clock"); }
   [[nodiscard]] bool is_minor() const;  // see suite::Test
+  // Its settings, with those that avoid snapshots.
+  [[nodiscard]] Options options() const;
   // Whether its test's rule prevents that kind of harm.
   [[nodiscard]] bool fits_rule(const Incident& incident) const;
   // The incident that shows best what has happened to it. REQUIRES: it has one.

@@ -223,7 +223,7 @@ SuitePlanner::Runs SuitePlanner::runs_owed(const SuiteCase& one, const Problems&
     has_suspect = has_suspect || (other.blame == Blame::suspected && !is_blocked && &other < &one);
     unexplained += other.blame == Blame::foreign || is_blocked ? 1 : 0;
   }
-  const bool is_premise = !one.is_named && is_fundamental_case(one);
+  const bool is_premise = !one.is_named && (is_fundamental_case(one) || tests_leader_reads(one));
   if (has_failed && !is_premise) return {.why_none = reports::DropReason::after_failure};
   if (has_suspect && !is_premise) return {.why_none = reports::DropReason::after_suspect};
   if (one.blame == Blame::suspected) return {needs_repeat(one) ? 1U : 0U, needs_control(one) ? 1U : 0U};
@@ -238,6 +238,7 @@ SuitePlanner::Runs SuitePlanner::runs_owed(const SuiteCase& one, const Problems&
 
 void SuitePlanner::review() {
   const Problems problems(cases_);
+  avoid_broken_snapshots(problems);
   owed_.clear();
   unsettled_.clear();
   for (SuiteCase& one : cases_) {
@@ -257,6 +258,22 @@ void SuitePlanner::review() {
   if (problems.failure_of(suite::Basic::power_loss) != nullptr) drop_final_restarts("power");
   if (problems.failure_of(suite::Basic::restart) != nullptr) drop_final_restarts("kill");
   order_waiting_cases();
+}
+
+// A follower that cannot catch up behind a snapshot would stay behind in nearly every story, and each time for the whole
+// limit of a recovery.
+void SuitePlanner::avoid_broken_snapshots(const Problems& problems) {
+  const auto has_passed_without_them = [](const SuiteCase& one) {
+    return one.passes > 0 && std::ranges::any_of(one.incidents, [](const Incident& incident) {
+             return incident.circumstance == Incident::Circumstance::snapshots && incident.harm == suite::Harm::lag;
+           });
+  };
+  const FoundProblem* failure = problems.failure_of(suite::Basic::snapshots);
+  const bool leaves_followers_behind = failure != nullptr && failure->incident->harm == suite::Harm::lag;
+  if (!leaves_followers_behind && std::ranges::none_of(cases_, has_passed_without_them)) return;
+  for (SuiteCase& one : cases_) {
+    if (one.passes == 0 && one.blame == Blame::cleared && !one.rare_snapshots.empty()) one.avoids_snapshots = true;
+  }
 }
 
 void SuitePlanner::leave_optional_cases_out() {
@@ -361,7 +378,7 @@ std::vector<std::size_t> SuitePlanner::choose_cases(std::size_t clusters) const 
   const SuiteCase& first = cases_[front.index];
   std::vector<std::size_t> chosen, member_changes;
   std::optional<std::size_t> clock_case;
-  if (awaits_recheck(front.index) || is_newly_refused(first)) return {front.index};
+  if (awaits_recheck(front.index) || is_newly_refused(first) || first.avoids_snapshots) return {front.index};
   if (first.runs_alone) {
     chosen.assign(first.needs.stories > 1 || first.skews_clocks() ? 1 : rounds_alone, front.index);
     return chosen;
@@ -377,8 +394,8 @@ std::vector<std::size_t> SuitePlanner::choose_cases(std::size_t clusters) const 
   for (const auto& [index, round] : waiting_) {
     const SuiteCase& one = cases_[index];
     if (stories + member_changes.size() >= wanted) break;
-    if (one.runs_alone || one.is_undecided || one.needs.nodes != first.needs.nodes || one.settings != first.settings)
-      continue;
+    if (one.runs_alone || one.is_undecided || one.avoids_snapshots) continue;
+    if (one.needs.nodes != first.needs.nodes || one.settings != first.settings) continue;
     if (suite::is_basic(one.test) != suite::is_basic(first.test) || (is_of_first_round && round > 0)) continue;
     if (is_of_first_round && is_overdue(first, one)) continue;
     if (has_only_member_changes && !one.changes_members()) continue;
@@ -418,7 +435,8 @@ SuiteBatch SuitePlanner::next(std::size_t clusters, std::uint64_t seed) {
       std::max<Duration>(elections_for_a_test * batch.schedule.election_time, std::chrono::seconds(30));
   batch.time_limit = 2 * for_a_test;
   for (const std::size_t index : batch.cases) batch.time_limit += for_a_test * cases_[index].needs.stories;
-  batch.options = first.settings;
+  batch.avoids_snapshots = first.avoids_snapshots;
+  batch.options = first.options();
   batch.options.insert({{"nodes", std::to_string(first.needs.nodes)}, {"require-faults", "none"}});
   const Duration patience = elections_for_a_client * batch.schedule.election_time;
   for (const std::size_t index : batch.cases) {
@@ -508,6 +526,13 @@ void SuitePlanner::learn_incident(const SuiteBatch& batch, const SuiteRun& run) 
       .sentence = seen.finding.sentence};
   for (const Sighting& other : run.sightings) incident.all_findings.insert(other.id);
   incident.repeats_write = std::ranges::count(run.record.findings, "double-apply", &Finding::detector) > 0;
+  const bool may_be_behind = incident.harm == suite::Harm::lag || incident.harm == suite::Harm::stall;
+  if (use_ != Use::hunt && may_be_behind && !one.rare_snapshots.empty() && !batch.avoids_snapshots) {
+    incident.circumstance = snapshots;
+    one.incidents.push_back(incident);
+    one.avoids_snapshots = true;
+    return turns_.add_run_with_finding(batch.cases, position, incident.finding);
+  }
   // A rule may be that of any test, so at first this case has only been disturbed.
   if (seen.finding.detector == broken_rule_class) incident.circumstance = unrelated;
   const bool may_be_own = !is_rule_with_own_test(seen, one);

@@ -2,7 +2,7 @@
 //
 // A case passes only if it was reached and audited in a run that was checked and has no finding. A finding is an incident
 // of the case that was being played, and blame.hpp asks for the runs that decide whose it is. The other cases of that
-// run go to a new cluster. A case waits for the basics that it needs, and is not played if one of them fails.
+// run go to a new cluster. A case waits for the basics that it needs, and problems.hpp says whether their failure spares it.
 // Otherwise the cases are played in the order of order/turns.hpp.
 #pragma once
 
@@ -27,6 +27,7 @@ struct SuiteBatch {
   bool is_control = false;
   bool is_repeat = false;   // of a suspected case
   bool is_recheck = false;  // see compare/rechecks.hpp
+  bool avoids_snapshots = false;
   Schedule schedule = {};
   Options options = {};   // for `run`, beside the user's and the schedule
   Duration time_limit{};  // The run ends earlier, with its last episode.
@@ -94,6 +95,7 @@ class SuitePlanner {
     return owed_[index].rechecks > running_[index].rechecks;
   }
   void review();
+  void avoid_broken_snapshots(const Problems& problems);
   void leave_optional_cases_out();
   [[nodiscard]] bool is_waiting(std::size_t index) const;
   [[nodiscard]] bool is_newly_refused(const SuiteCase& one) const;

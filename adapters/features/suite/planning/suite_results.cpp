@@ -19,17 +19,24 @@ std::string problem_id(const FoundProblem& problem) {
   return problem.test != nullptr ? std::string(problem.test->name) : "finding-" + problem.incident->finding;
 }
 
-std::string settings_text(const SuiteCase& one) {
+std::string settings_text(const Options& settings) {
   std::string text;
-  for (const auto& [key, value] : one.settings) text += " " + setting_words(key, value);
+  for (const auto& [key, value] : settings) text += " " + setting_words(key, value);
   return text;
+}
+
+bool fails_by(const FoundProblem& problem, const SuiteCase& one) {
+  return problem.test != nullptr && problem.test->name == suite::find_test(one.test).value()->special_case_of &&
+         one.blame != Blame::cleared && one.main_incident().circumstance == Incident::Circumstance::fitting;
 }
 
 reports::SuiteVariant result_of_case(const SuiteCase& one, const Problems& problems) {
   if (const FoundProblem* blocker = problems.blocker_of(one); blocker != nullptr && problem_id(*blocker) != one.test) {
     const bool has_met_harm = one.blame != Blame::cleared || blocker->test == nullptr;
+    SuiteState state = has_met_harm ? SuiteState::harmed : SuiteState::blocked;
+    if (fails_by(*blocker, one)) state = blocker->incident->is_known ? SuiteState::known : SuiteState::failed;
     return {.name = one.variant,
-            .state = has_met_harm ? SuiteState::harmed : SuiteState::blocked,
+            .state = state,
             .detail = "by " + problem_id(*blocker),
             .blocked_by = problem_id(*blocker),
             .has_shown_blocker = blocker->shown_by->test == one.test};
@@ -64,7 +71,7 @@ reports::SuiteVariant result_of_variant(const std::vector<const SuiteCase*>& cas
     const reports::SuiteVariant& result = results.emplace_back(result_of_case(*one, problems));
     const bool has_lease = one->has_lease && result.state == SuiteState::inapplicable;
     if (result.state == SuiteState::not_reached || has_lease || (result.state == SuiteState::not_run && gap.empty()))
-      gap = fmt::format("not tested with{}: {}", settings_text(*one), result.why_untested());
+      gap = fmt::format("not tested with{}: {}", settings_text(one->settings), result.why_untested());
   }
   reports::SuiteVariant best = std::ranges::min(results, {}, &reports::SuiteVariant::state);
   if (best.state == SuiteState::passed) best.detail = gap;
@@ -99,6 +106,9 @@ std::string why_unexplained(const FoundProblem& problem) {
       return fmt::format("No test explains it: it came during {}, but {}.", one.name(),
                          one.fits_rule(*problem.incident) ? "not after the step that tests the rule"
                                                           : "is not what that rule prevents");
+    case snapshots:
+      return fmt::format("No test explains it: it came during {}, which was then played with{}.", one.name(),
+                         settings_text(one.rare_snapshots));
     case fitting: break;
   }
   const std::string opening = "No test explains it: it came during " + one.name();
@@ -128,7 +138,7 @@ reports::SuiteProblem reported_problem(const FoundProblem& problem, const std::s
     reported.why_unexplained = why_unexplained(problem);
     return reported;
   }
-  reported.command = command + " --test " + shell_word(one.name()) + settings_text(one);
+  reported.command = command + " --test " + shell_word(one.name()) + settings_text(one.options());
   if (problem.violation) {
     for (const RuleSighting& seen : one.rule_sightings)
       reported.failures_alone += one.is_named && seen.incident.finding == reported.finding ? 1 : 0;
@@ -243,6 +253,10 @@ reports::SuiteReport suite_results(const SuiteCases& cases, const std::string& c
   std::ranges::stable_sort(report.problems, {}, &reports::SuiteProblem::is_known);
   report.failures = failures_in(cases, problems);
   report.missing_faults = missing_faults_of(report.tests);
+  if (const auto avoiding = std::ranges::find(cases, true, &SuiteCase::avoids_snapshots); avoiding != cases.end()) {
+    report.warnings.push_back(fmt::format("To get past a lag or a stall, some tests were played with{}.",
+                                          settings_text(avoiding->rare_snapshots)));
+  }
   return report;
 }
 

@@ -25,7 +25,8 @@ inline void add_calls(Fields& fields, const std::string& name, const std::vector
 inline void add_loss(Fields& fields, const LossReport& lost) {
   add_count(fields, "rolled_back_pages", lost.pages);
   add_count(fields, "undone_entries", lost.entries);
-  if (lost.torn_files > 0) add_count(fields, "torn_files", lost.torn_files);
+  if (!lost.torn_files.empty()) add_count(fields, "torn_files", lost.torn_files.size());
+  add_calls(fields, "torn", lost.torn_files);
   add_calls(fields, "undone", lost.undone);
 }
 
@@ -219,8 +220,11 @@ class Handler<action::CrashPoint> final : public RuleHandler {
     auto& point = std::get<CrashRule>(rule);
     point.crash = [daemon = node(at).daemon.get()] { (void)daemon->kill().ok(); };
     const Value& hold = fault_.parameters.get("hold");
-    if (hold.is_null()) return RuleHandler::add(at, std::move(rule));
-    return RuleHandler::add(at, after_holding(point, parse_duration(hold.as_text()).value()));
+    const bool is_from_snapshot = fault_.parameters.get("from_snapshot") == Value(true);
+    if (hold.is_null() && !is_from_snapshot) return RuleHandler::add(at, std::move(rule));
+    WatchRule held = after_holding(point, hold.is_null() ? Duration() : parse_duration(hold.as_text()).value());
+    held.is_of_new_snapshot = is_from_snapshot;
+    return RuleHandler::add(at, std::move(held));
   }
 
   // The call never returns. A late look at it must not kill the daemon that healing has started.

@@ -221,17 +221,21 @@ Result<Pages> read_pages(int file, const std::set<std::uint64_t>& pages) {
 Result<LossReport> lose(const Log& log, DiskLoss loss, const Rng& rng, const Tree& tree) {
   LossReport report;
   if (loss == DiskLoss::keep) return report;
+  std::set<FileId> torn;
   for (const auto& [id, file] : log.files) {
     const auto found = tree.files.find(id);
     if (file.is_clean() || found == tree.files.end()) continue;  // of a file without any name nothing can be seen
     const std::string name = found->second.lexically_relative(tree.data).string();
     Rng own = rng.fork(name);
+    bool is_torn = false;
     const auto changed = rewrite(file, found->second, [&](const Pages& now) {
       Pages image = file.lose(loss, now, own);
-      if (loss != DiskLoss::lose_unsynced && file.is_torn(image, now)) ++report.torn_files;
+      if (loss != DiskLoss::lose_unsynced && file.is_torn(image, now)) is_torn = true;
       return image;
     });
     if (!changed) return changed.error();
+    // The files of a copy have other ids than those in the log.
+    if (struct stat status{}; is_torn && ::stat(found->second.c_str(), &status) == 0) torn.insert(id_of(status));
     report.pages += changed.value();
     if (changed.value() > 0 && !name.starts_with("..")) note_undone(report, "write " + name);
   }
@@ -248,6 +252,11 @@ Result<LossReport> lose(const Log& log, DiskLoss loss, const Rng& rng, const Tre
       continue;
     }
     if (auto done = redo(changes[i], tree); !done) return done.error();
+  }
+  Tree left{tree.data, tree.shadow, {}};
+  if (auto found = torn.empty() ? Result<void>() : find_files(tree.data, left); !found) return found.error();
+  for (const auto& [id, path] : left.files) {
+    if (torn.contains(id)) report.torn_files.push_back(path.lexically_relative(tree.data).string());
   }
   return report;
 }

@@ -273,7 +273,7 @@ void Scenario::await_catch_up(const Node& follower, const Node& leader) {
     // No write helps it along, since that would free a follower which is stuck before the audit sees it.
     stage.require(is_level, stage.patience(12), *follower + " did not catch up");
     stage.then([=, &stage] {
-      stage.see(Fact::caught_up);
+      if (goal > 0) stage.see(Fact::caught_up);  // A leader that has just restarted may show no position yet.
       stage.tell(fmt::format("{} catches up to index {}.", *follower, goal), {Changed::caught_up, {*follower}, goal});
     });
   });

@@ -375,8 +375,8 @@ TEST(DiskFaults, AFileCountsAsTornUnlessItHasExactlyItsFirstWrites) {
     ASSERT_TRUE(lost.ok());
     const std::string left = bytes_of(copy / "f");
     const bool is_whole = left.size() % length == 0 && written.starts_with(left);
-    EXPECT_EQ(lost.value().torn_files, is_whole ? 0U : 1U) << "seed " << seed;
-    torn += lost.value().torn_files;
+    EXPECT_EQ(lost.value().torn_files, std::vector<std::string>(is_whole ? 0 : 1, "f")) << "seed " << seed;
+    torn += lost.value().torn_files.size();
   }
   EXPECT_GT(torn, 0U);
   EXPECT_LT(torn, seeds);

@@ -20,6 +20,8 @@ struct Finding {
 // Each REQUIRES a target of this header that is set up, and a thread in its client network. The first does operations of each kind and
 // plays the usual mistakes of clients; the second kills a node, cuts one off and looks for the leader.
 std::vector<Finding> examine_client(live::Target& target);
+// Returns once a write has been acknowledged, or the time for that is over.
+void make_one_write(live::Target& target);
 // Performs the operations of a model program on a new object, one after the other. The error: one got no usable answer.
 Result<History> perform_in_order(live::Target& target, const std::vector<Event>& invocations);
 std::vector<Finding> examine_nodes(live::Target& target, bool can_cut);

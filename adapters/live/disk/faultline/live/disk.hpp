@@ -46,7 +46,8 @@ struct LossReport {
   std::uint64_t pages = 0;               // that read differently afterwards
   std::uint64_t entries = 0;             // creations, renames and removals undone
   std::vector<std::string> undone = {};  // the last of those, and the files that lost writes: "rename a to b"
-  std::uint64_t torn_files = 0;          // see FileLog::is_torn(); counted only on this machine
+  // As they are named afterwards; see FileLog::is_torn(). They are listed only on this machine.
+  std::vector<std::string> torn_files = {};
 };
 
 // Files are named by globs (* and ? match any character, also '/') relative to the data directory or to any folder in it; empty: any.
@@ -94,7 +95,9 @@ struct WatchRule {
   std::function<void()> seen;
   std::function<bool()> holds;
   bool at_any_change = false;
-  bool is_of_new_snapshot = false;  // Only the files count that are made from now on, and are named like a snapshot.
+  // Only the files count that are made from now on, and are named like a snapshot. With `at_any_change`, all calls count
+  // from the first change of a file with such a name on.
+  bool is_of_new_snapshot = false;
 };
 using DiskRule = std::variant<ErrorRule, SyncErrorRule, SpaceRule, SlowRule, CrashRule, WatchRule>;
 
