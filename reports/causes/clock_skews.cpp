@@ -11,7 +11,7 @@
 
 #include "history/base/long_durations.hpp"
 #include "history/base/phrases.hpp"
-#include "run/faults.hpp"
+#include "run/run_account.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
@@ -137,10 +137,17 @@ std::vector<InjectedSkew> skews_within(const std::vector<InjectedSkew>& all, con
   return found;
 }
 
+bool does_outage_follow_skew(const History& history, Instant began) {
+  const RunAccount account = run_account(history);
+  const Outage* outage = account.write_outage_during(began, shortest_outage);
+  return outage == nullptr || !outage->fault || account.faults[*outage->fault].band.kind == FaultKind::clock;
+}
+
 std::vector<InjectedSkew> skews_behind(const ReportInput& input, const std::vector<InjectedSkew>& all,
                                        const Finding& finding) {
   // Terms, votes and commits follow rules that hold whatever the clocks do.
   if (finding.time == no_time || finding.violation || finding.detector == "invariant") return {};
+  if (finding.detector == "outage" && !does_outage_follow_skew(*input.history, finding.time)) return {};
   // A test or a walk has few faults, and its audit finds the harm only after they have ended.
   if (const Instant start = start_of_episode(*input.history, finding.time); start != no_time)
     return skews_within(all, {.from = start, .to = finding.time});

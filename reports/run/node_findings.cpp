@@ -61,6 +61,15 @@ std::string fault_before(const History& history, const std::vector<reports::Faul
   return last_here == nullptr || last_here == last ? words(*last) : words(*last) + "; " + words(*last_here);
 }
 
+std::string cause_of_outage(const History& history, const SystemEvent& event) {
+  const reports::RunAccount account = reports::run_account(history);
+  const reports::Outage* outage = account.write_outage_during(event.time, event.waited);
+  if (outage == nullptr || !outage->fault) return {};
+  const reports::FaultAccount& fault = account.faults[*outage->fault];
+  const Duration delay = reports::between(outage->follows_end ? fault.to : fault.from, outage->from);
+  return (delay > Duration() ? to_text(delay) : "just") + " after " + outage->cause;
+}
+
 // The first fault after the acknowledgement that can take data away.
 std::string loss_after(const History& history, const std::vector<reports::FaultBand>& bands, Instant acknowledged) {
   for (const reports::FaultBand& band : bands) {
@@ -283,7 +292,8 @@ class NodeFindingList {
     } else if (event.kind == EventKind::lost_writes) {
       finding.sentence += loss_after(history_, bands_, event.time);
     } else {
-      finding.fault_before = fault_before(history_, bands_, event);
+      if (finding.detector == "outage") finding.fault_before = cause_of_outage(history_, event);
+      if (finding.fault_before.empty()) finding.fault_before = fault_before(history_, bands_, event);
     }
     finding.evidence = first_lines(event.log, most_evidence_lines);
     if (finding.detector == "outage" && event.log.empty()) {

@@ -1,7 +1,10 @@
 #include "request_waits.hpp"
 
 #include <algorithm>
+#include <iterator>
+#include <map>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -13,8 +16,6 @@
 
 namespace faultline::reports {
 namespace {
-
-constexpr Duration shortest_outage = std::chrono::milliseconds(500);
 
 bool has_only_reads(const History& history, EventIndex invocation) {
   if (std::string_view steps = history.packed(invocation); !steps.empty()) {
@@ -266,6 +267,52 @@ class WaitFinder {
   RequestWaits found_;
 };
 
+std::vector<Instant> answer_times(const History& history, std::span<const OperationIndex> requests) {
+  std::vector<Instant> times;
+  for (const OperationIndex request : requests) {
+    if (was_answered(history, request) && history.time(history.completed(request)) != no_time)
+      times.push_back(history.time(history.completed(request)));
+  }
+  std::ranges::sort(times);
+  return times;
+}
+
+// `total` are the waits in which no request of any kind was answered.
+void join_waits(RequestWaits& waits, const History& history, std::span<const OperationIndex> requests,
+                std::span<const RequestWait> total) {
+  const std::vector<Instant> answers = answer_times(history, requests);
+  const Duration pause = ordinary_pause(history, requests);
+  std::map<Instant, RequestWait> unusual, others;  // by their start
+  for (const RequestWait& wait : waits.unusual) unusual[wait.from] = wait;
+  for (const RequestWait& wait : waits.others) others[wait.from] = wait;
+  for (const RequestWait& outage : total) {
+    const auto next = std::ranges::upper_bound(answers, outage.from);
+    const Instant before = next == answers.begin() ? Instant::min() : *std::prev(next);
+    const Instant after = next == answers.end() ? Instant::max() : *next;
+    // The clients may have no use for this kind of request at that time, as for writes during the final reads.
+    bool is_in_use = between(before, outage.from) <= pause && between(outage.end(), after) <= pause;
+    Instant from = outage.from, end = std::min(outage.end(), after);
+    for (auto* parts : {&unusual, &others}) {
+      for (auto part = parts->lower_bound(before); part != parts->end() && part->first < after;) {
+        if (between(part->second.end(), from) > pause || between(end, part->first) > pause) {
+          ++part;
+          continue;
+        }
+        from = std::min(from, part->first);
+        end = std::max(end, part->second.end());
+        is_in_use = true;
+        part = parts->erase(part);
+      }
+    }
+    if (!is_in_use) continue;
+    const bool is_cut_short = end < after && (outage.is_cut_short || between(end, after) > pause);
+    const RequestWait& whole = unusual[from] = {from, between(from, is_cut_short ? end : after), is_cut_short};
+    if (whole.lasted > waits.longest.lasted) waits.longest = whole;
+  }
+  waits.unusual = unusual | std::views::values | std::ranges::to<std::vector>();
+  waits.others = others | std::views::values | std::ranges::to<std::vector>();
+}
+
 }  // namespace
 
 Duration between(Instant from, Instant to) {
@@ -292,6 +339,17 @@ Requests requests_in(const History& history) {
 
 RequestWaits waits_of(const History& history, std::span<const OperationIndex> requests, Duration limit) {
   return WaitFinder(history, requests).find(limit);
+}
+
+WaitsByKind waits_by_kind(const History& history, const Requests& requests) {
+  WaitsByKind waits{waits_of(history, requests.reads), waits_of(history, requests.writes)};
+  if (std::max(waits.of_reads.longest.lasted, waits.of_writes.longest.lasted) < shortest_outage / 2) return waits;
+  std::vector<OperationIndex> all;
+  std::ranges::merge(requests.reads, requests.writes, std::back_inserter(all));
+  const std::vector<RequestWait> total = waits_of(history, all).unusual;
+  join_waits(waits.of_reads, history, requests.reads, total);
+  join_waits(waits.of_writes, history, requests.writes, total);
+  return waits;
 }
 
 }  // namespace faultline::reports

@@ -29,7 +29,11 @@ struct RequestWait {
   Instant from{};
   Duration lasted{};
   bool is_cut_short = false;  // the clients stopped asking before they got an answer
+
+  [[nodiscard]] Instant end() const { return from + lasted; }
 };
+
+inline constexpr Duration shortest_outage = std::chrono::milliseconds(500);
 
 struct RequestWaits {
   // Those that lasted for half a second, and twenty times as long as is usual between two answers. In order of time.
@@ -37,9 +41,16 @@ struct RequestWaits {
   RequestWait longest;
   std::vector<RequestWait> others = {};  // the remaining ones of half a second
 };
-// A wait above `limit` is unusual in any case. REQUIRES: `requests` are in order, and from one list of Requests.
+// A wait above `limit` is unusual in any case. REQUIRES: `requests` are in order, and from Requests.
 RequestWaits waits_of(const History& history, std::span<const OperationIndex> requests,
                       Duration limit = Duration::max());
+
+// Clients that all hang in reads send no write, and the reverse. So a time in which no request at all was answered is a
+// wait for both kinds, and joins the parts into which it had split a wait.
+struct WaitsByKind {
+  RequestWaits of_reads, of_writes;
+};
+WaitsByKind waits_by_kind(const History& history, const Requests& requests);
 
 // It saturates, since a file may have any times.
 Duration between(Instant from, Instant to);

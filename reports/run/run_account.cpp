@@ -69,7 +69,7 @@ std::set<std::string> others_away(std::span<const FaultAccount> faults, const Fa
 // --- outages ---
 
 // What a fault has to do with an outage. A later one is the likelier cause.
-enum class Involvement : std::uint8_t { none, began_meanwhile, in_force, just_ended, just_began, holds_leader };
+enum class Involvement : std::uint8_t { none, in_force, node_returned, just_ended, just_began, holds_leader };
 
 // A request that was sent this long before a fault may be the first that it hits.
 constexpr Duration in_flight = std::chrono::milliseconds(100);
@@ -85,37 +85,43 @@ bool has_hit_leader(const FaultAccount& fault, std::span<const Leadership> leade
   return next != leaders.begin() && fault.band.affected.contains(std::prev(next)->node);
 }
 
+// REQUIRES: the fault had begun by then.
 Involvement involvement_of(const FaultAccount& fault, const Outage& outage, std::span<const Leadership> leaders) {
   constexpr Duration just_before = std::chrono::seconds(1);
-  if (fault.band.is_idle || fault.from == no_time) return Involvement::none;
-  const Duration since_begin = between(fault.from, outage.from);
-  if (since_begin < -in_flight) return Involvement::began_meanwhile;
+  // A node that returns with a higher term deposes the leader only once it has reconnected.
+  constexpr Duration reconnection = std::chrono::seconds(5);
+  if (fault.band.is_idle || fault.band.was_unread || fault.from == no_time) return Involvement::none;
   const bool has_ended = fault.to != no_time && between(fault.to, outage.from) >= -in_flight;
   const bool is_of_leader = has_hit_leader(fault, leaders, outage.from);
-  if (since_begin < just_before) {
+  if (between(fault.from, outage.from) < just_before) {
     const bool holds_leader = (is_of_leader || fault.band.hits_leader) && can_stop_service(fault.band) && !has_ended;
     return holds_leader ? Involvement::holds_leader : Involvement::just_began;
   }
-  if (!has_ended)
-    return is_of_leader && takes_node_away(fault.band) ? Involvement::holds_leader : Involvement::in_force;
-  return between(fault.to, outage.from) < just_before ? Involvement::just_ended : Involvement::none;
+  if (!has_ended) {
+    if (is_of_leader && takes_node_away(fault.band)) return Involvement::holds_leader;
+    return can_stop_service(fault.band) ? Involvement::in_force : Involvement::none;
+  }
+  const Duration since_end = between(fault.to, outage.from);
+  if (since_end < just_before) return Involvement::just_ended;
+  return takes_node_away(fault.band) && since_end < reconnection ? Involvement::node_returned : Involvement::none;
 }
 
-// A change just before the outage counts most, then a fault that can explain it, and then its timing.
+// A change before the outage counts most, then a fault that can explain it, and then its timing.
 auto likelihood_of(const FaultBand& band, Involvement involvement) {
-  const bool has_begun = involvement >= Involvement::in_force;
-  return std::tuple(involvement >= Involvement::just_ended, has_begun && can_stop_service(band), involvement,
-                    takes_node_away(band));
+  return std::tuple(involvement > Involvement::in_force, can_stop_service(band), involvement, takes_node_away(band));
 }
 
-std::string other_faults_in_words(std::span<const FaultAccount> faults, const FaultAccount& cause,
-                                  const Outage& outage) {
+// The faults other than its cause that were in force when it began.
+std::string other_faults_in_words(std::span<const FaultAccount> faults, const Outage& outage) {
   constexpr std::size_t most_named = 2;
+  const FaultAccount no_cause;
+  const FaultAccount& cause = outage.fault ? faults[*outage.fault] : no_cause;
+  const Instant begun = outage.from + std::min(in_flight, outage.lasted);
+  const auto earlier = std::span(faults.begin(), std::ranges::upper_bound(faults, begun, {}, &FaultAccount::from));
   std::vector<std::string> parts;
-  if (const auto away = others_away(faults, cause, outage.from, outage.lasted); !away.empty())
+  if (const auto away = others_away(earlier, cause, outage.from, outage.lasted); !away.empty())
     parts.push_back(node_names(away) + (away.size() == 1 ? " was" : " were") + " away too");
   std::set<std::string> skewed;
-  const Instant begun = outage.from + std::min(in_flight, outage.lasted);
   for (const std::size_t index : faults_begun_by(faults, begun)) {
     const FaultBand& band = faults[index].band;
     if (&faults[index] == &cause || !is_in_force(faults[index], begun)) continue;
@@ -129,46 +135,42 @@ std::string other_faults_in_words(std::span<const FaultAccount> faults, const Fa
   return join(parts, ", and ");
 }
 
+// Leaders are sampled, so a new one may be seen a little after its first write.
+bool has_election(const Outage& outage, std::span<const Leadership> leaders) {
+  constexpr Duration sampling = std::chrono::milliseconds(500);
+  const auto next = std::ranges::upper_bound(leaders, outage.from, {}, &Leadership::from);
+  return next != leaders.begin() && next != leaders.end() && between(outage.end(), next->from) < sampling;
+}
+
 void add_cause(Outage& outage, const RunAccount& account) {
   const std::span<const FaultAccount> faults = account.faults;
   Involvement likeliest = Involvement::none;
-  for (const std::size_t index : faults_begun_by(faults, outage.from + outage.lasted / 2)) {
+  for (const std::size_t index : faults_begun_by(faults, outage.from + std::min(in_flight, outage.lasted))) {
     const Involvement involvement = involvement_of(faults[index], outage, account.leaders);
-    if (involvement == Involvement::none || faults[index].band.was_unread) continue;
+    if (involvement == Involvement::none) continue;
     if (outage.fault) {
       const auto order =
           likelihood_of(faults[index].band, involvement) <=> likelihood_of(faults[*outage.fault].band, likeliest);
-      // Of those that began meanwhile, or that hold the leader, the first counts, and otherwise the last.
-      const bool prefers_first =
-          involvement == Involvement::began_meanwhile || involvement == Involvement::holds_leader;
-      if (std::is_lt(order) || (std::is_eq(order) && !prefers_first)) continue;
+      // Of those that hold the leader, the first counts, and otherwise the last.
+      if (std::is_lt(order) || (std::is_eq(order) && involvement != Involvement::holds_leader)) continue;
     }
     likeliest = involvement;
     outage.fault = index;
   }
-  if (!outage.fault) return;
-  const FaultAccount& cause = faults[*outage.fault];
-  outage.follows_end = likeliest == Involvement::just_ended;
-  outage.precedes_cause = likeliest == Involvement::began_meanwhile;
-  outage.cause = outage.follows_end ? cause.band.end_in_words() : cause.band.in_words();
-  outage.others = other_faults_in_words(faults, cause, outage);
-}
-
-// Where writes are rare, a wait for one is not unusual by itself. It is an outage all the same if reads stopped too.
-RequestWaits with_waits_during(RequestWaits waits, std::span<const RequestWait> outages) {
-  const auto end_of = [](const RequestWait& wait) { return wait.from + wait.lasted; };
-  for (const RequestWait& wait : waits.others) {
-    const auto outage = std::ranges::upper_bound(outages, wait.from, {}, end_of);
-    if (outage != outages.end() && outage->from < end_of(wait)) waits.unusual.push_back(wait);
+  outage.follows_end = likeliest == Involvement::just_ended || likeliest == Involvement::node_returned;
+  if (outage.fault) {
+    const FaultBand& cause = faults[*outage.fault].band;
+    outage.cause = outage.follows_end ? cause.end_in_words() : cause.in_words();
+  } else if (has_election(outage, account.leaders)) {
+    outage.cause = "an election began";
   }
-  std::ranges::stable_sort(waits.unusual, {}, &RequestWait::from);
-  return waits;
+  if (!outage.cause.empty()) outage.others = other_faults_in_words(faults, outage);
 }
 
 std::vector<Outage> outages_in(const RequestWaits& waits, bool of_reads, const RunAccount& account) {
   std::vector<Outage> outages;
   for (const RequestWait& wait : waits.unusual)
-    add_cause(outages.emplace_back(Outage{of_reads, wait.from, wait.lasted, wait.is_cut_short}), account);
+    add_cause(outages.emplace_back(Outage{wait, of_reads}), account);
   std::ranges::stable_sort(outages, std::greater(), &Outage::lasted);
   return outages;
 }
@@ -177,7 +179,7 @@ void add_outages(RunAccount& account, const RequestWaits& of_writes, const Reque
   account.longest_write_wait = of_writes.longest;
   account.outages = outages_in(of_writes, false, account);
   for (const Outage& outage : account.outages) {
-    if (outage.fault && !account.faults[*outage.fault].write_outage)
+    if (outage.fault && !outage.follows_end && !account.faults[*outage.fault].write_outage)
       account.faults[*outage.fault].write_outage = outage;
   }
   std::ranges::move(outages_in(of_reads, true, account), std::back_inserter(account.outages));
@@ -281,8 +283,7 @@ std::size_t first_fault_of_absence(std::span<const FaultAccount> faults, std::si
 // A test may let the cluster elect a leader in peace, and write only later. The time of that write says little.
 bool were_clients_waiting(const RequestWaits& waits, Instant from, Duration length) {
   if (length <= longest_silence) return true;
-  const auto ended = [](const RequestWait& wait) { return wait.from + wait.lasted; };
-  const auto first = std::ranges::upper_bound(waits.unusual, from, {}, ended);
+  const auto first = std::ranges::upper_bound(waits.unusual, from, {}, &RequestWait::end);
   return first != waits.unusual.end() && between(from, first->from) < length;
 }
 
@@ -372,6 +373,10 @@ void add_failovers(RunAccount& account, const History& history, const Successful
 }
 
 void add_recoveries(RunAccount& account, const History& history, const SuccessfulWrites& writes) {
+  std::map<Instant, Instant> setbacks;
+  for (const Outage& outage : account.outages) {
+    if (!outage.of_reads && outage.follows_end) setbacks[outage.from] = outage.end();
+  }
   EventIndex healed = 0, undone = 0;
   const auto add = [&](Instant next_fault) {
     if (healed == 0 || healed == none || history.time(healed) == no_time) return;
@@ -380,6 +385,11 @@ void add_recoveries(RunAccount& account, const History& history, const Successfu
     if (success == no_time || success > next_fault) return;
     const Instant asked = writes.first_sent_after(recovery.healed);
     recovery.took = between(between(recovery.healed, asked) > longest_silence ? asked : recovery.healed, success);
+    // A cluster may serve for a moment, and stop when the node that returns reconnects.
+    for (const auto& [from, end] : std::ranges::subrange(setbacks.lower_bound(recovery.healed), setbacks.end())) {
+      if (from > next_fault) break;
+      recovery.took = std::max(*recovery.took, between(recovery.healed, std::min(end, next_fault)));
+    }
   };
   for (const FaultAccount& fault : account.faults) {
     if (fault.band.kind == FaultKind::mark || fault.band.kind == FaultKind::load) continue;
@@ -389,7 +399,7 @@ void add_recoveries(RunAccount& account, const History& history, const Successfu
   }
   if (healed == 0 || healed == none || history.time(healed) == no_time) return;
   const auto lasts_until_healing = [&](const Outage& outage) {
-    return outage.is_cut_short && between(outage.from + outage.lasted, history.time(healed)) < longest_silence;
+    return outage.is_cut_short && between(outage.end(), history.time(healed)) < longest_silence;
   };
   if (std::ranges::any_of(account.outages, lasts_until_healing) && time_of_event(history, undone) != no_time)
     account.unserved_healing = between(history.time(healed), history.time(undone));
@@ -420,8 +430,14 @@ std::string Outage::length() const { return (is_cut_short ? "at least " : "") + 
 std::string Outage::sentence() const {
   const std::string text = fmt::format("No {} succeeded for {}", of_reads ? "read" : "write", length());
   if (cause.empty()) return text + ".";
-  return fmt::format("{}{} {}{}{}.", text, precedes_cause ? "; meanwhile" : " after", cause,
-                     others.empty() ? "" : ", and ", others);
+  return fmt::format("{} after {}{}{}.", text, cause, others.empty() ? "" : ", and ", others);
+}
+
+const Outage* RunAccount::write_outage_during(Instant from, Duration length) const {
+  const auto found = std::ranges::find_if(outages, [&](const Outage& outage) {
+    return !outage.of_reads && from < outage.end() && between(from, outage.from) <= length;
+  });
+  return found == outages.end() ? nullptr : &*found;
 }
 
 RunAccount run_account(const History& history) {
@@ -429,9 +445,8 @@ RunAccount run_account(const History& history) {
   add_leaders(account, history);
   if (!history.has_times()) return account;
   const Requests requests = requests_in(history);
-  const RequestWaits of_reads = waits_of(history, requests.reads);
-  const RequestWaits of_writes =
-      with_probed_time(history, with_waits_during(waits_of(history, requests.writes), of_reads.unusual));
+  auto [of_reads, of_writes] = waits_by_kind(history, requests);
+  of_writes = with_probed_time(history, std::move(of_writes));
   add_outages(account, of_writes, of_reads);
   if (account.faults.empty()) return account;
   const SuccessfulWrites writes(history, requests.writes);

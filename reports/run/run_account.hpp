@@ -17,17 +17,14 @@
 namespace faultline::reports {
 
 // An unusually long wait for reads or for writes; see request_waits.hpp.
-struct Outage {
+struct Outage : RequestWait {
   bool of_reads = false;
-  Instant from{};
-  Duration lasted{};
-  bool is_cut_short = false;  // the clients stopped asking, so it may have lasted longer
 
+  // What preceded it. No fault that began after the outage is named.
   std::optional<std::size_t> fault = {};  // the index of the likeliest cause in RunAccount::faults
-  std::string cause = {};                 // "the leader n1 was cut off", "n1 was restarted"
-  bool precedes_cause = false;            // it had begun without that fault
-  bool follows_end = false;               // it began when that fault ended
-  std::string others = {};  // the faults that overlapped it: "n3 was away too, and the clock of n1 was skewed"
+  std::string cause = {};                 // "the leader n1 was cut off", "n1 was restarted"; empty if nothing is known
+  bool follows_end = false;               // it began after that fault had ended
+  std::string others = {};  // the other faults in force: "n3 was away too, and the clock of n1 was skewed"
 
   // "2.1 s", "at least 2.1 s"
   [[nodiscard]] std::string length() const;
@@ -39,7 +36,7 @@ struct FaultAccount {
   FaultBand band;
   Instant from = no_time;
   Instant to = no_time;                     // no_time: it was in force until the end, or the history has no times
-  std::optional<Outage> write_outage = {};  // the longest that it caused
+  std::optional<Outage> write_outage = {};  // the longest that began while it was in force
   bool has_changed_leader = false;          // a new leader was seen while it was in force
   // It hit the leader, and another node took over while it was in force. No limit need have applied.
   bool has_failed_over = false;
@@ -48,7 +45,8 @@ struct FaultAccount {
   bool lacked_other_node = false;  // another fault took a node away for a part of that time
 };
 
-// The time from the end of the last fault in force to the success of a write that was sent afterwards.
+// The time from the end of the last fault in force to the success of a write that was sent afterwards, or to the end of
+// an outage that followed the healing.
 struct Recovery {
   Instant healed{};
   std::optional<Duration> took = {};  // absent if the next fault came first, or if the clients had stopped writing
@@ -64,6 +62,8 @@ struct RunAccount {
   Duration unserved_healing{};
 
   [[nodiscard]] std::size_t leader_changes() const { return leaders.empty() ? 0 : leaders.size() - 1; }
+  // The longest that overlaps that time, or null.
+  [[nodiscard]] const Outage* write_outage_during(Instant from, Duration length) const;
 };
 
 RunAccount run_account(const History& history);

@@ -40,9 +40,7 @@ FaultTableRow row_of_fault(const FaultAccount& fault, const RequestWait& longest
     row.outage = fault.write_outage->lasted;
     row.writes_stopped = fault.write_outage->length();
     row.remark = fault.write_outage->others;
-    if (fault.write_outage->follows_end) row.remark = "Writes stopped when it ended";
-    if (fault.write_outage->precedes_cause) row.remark = "Writes had stopped before it";
-  } else if (fault.failover) {
+  } else if (fault.failover && fault.failover < shortest_outage) {
     row.outage = *fault.failover;
     row.writes_stopped = to_text(*fault.failover);
   } else if (fault.band.kind == FaultKind::mark && longest_wait.lasted > Duration()) {
@@ -57,7 +55,7 @@ FaultTableRow row_of_outage(const Outage& outage) {
   FaultTableRow row{.what = "No write succeeded", .began = outage.from, .outage = outage.lasted};
   if (outage.of_reads) row.what = "No read succeeded";
   (outage.of_reads ? row.lasted : row.writes_stopped) = outage.length();
-  if (!outage.cause.empty()) row.remark = (outage.precedes_cause ? "Meanwhile " : "After ") + outage.cause;
+  if (!outage.cause.empty()) row.remark = "After " + outage.cause;
   return row;
 }
 
