@@ -139,6 +139,13 @@ std::string held_faults_text(const ReportInput& input) {
   return fmt::format("{} in all, longest while {} was overdue", to_text(total), awaited);
 }
 
+bool precedes_faults(const ReportInput& input, const Anomaly& anomaly) {
+  if (!input.run || input.run->nemesis.empty() || anomaly.culprit >= input.history->operation_count()) return false;
+  const EventIndex answered = input.history->completed(anomaly.culprit);
+  const std::vector<FaultBand> bands = fault_bands(*input.history);
+  return bands.empty() || bands.front().from > answered;
+}
+
 std::vector<Fact> facts(const Conclusion& conclusion) {
   const ReportInput& input = conclusion.input;
   if (const Finding* finding = leading_node_finding(input)) return node_facts(input, *finding);
@@ -168,7 +175,8 @@ std::vector<Fact> facts(const Conclusion& conclusion) {
     if (may_blame_crash && std::ranges::any_of(bands, is_own_power_loss))
       std::erase_if(bands, [&](const FaultBand& band) { return !is_own_power_loss(band); });
     add(list, "when", moment_of_request(input, anomaly->culprit));
-    add(list, "fault", fault_phase(*input.history, bands, anomaly->culprit));
+    add(list, "fault",
+        precedes_faults(input, *anomaly) ? "no fault had begun" : fault_phase(*input.history, bands, anomaly->culprit));
   } else if (went_unnoticed(input) && !input.space_time.steps.empty()) {
     add(list, "when", moment_text(input, input.space_time.steps.back().time));
   }

@@ -30,6 +30,9 @@ std::string scope(const ReportInput& input);
 std::vector<std::string> subject(const ReportInput& input);
 // "3 operations; had any one of them timed out, the others would be consistent".
 std::string minimality(const Anomaly& anomaly);
+// Whether a run that was to inject faults had this anomaly before the first of them.
+bool precedes_faults(const ReportInput& input, const Anomaly& anomaly);
+
 // Whether the anomaly is that no order of its operations is legal, and not that they break a rule of a weaker model.
 inline bool is_about_order(const Anomaly& anomaly) { return !anomaly.prefix.empty() || !anomaly.candidates.empty(); }
 // Whether the culprit and the operation that it contradicts are alike, so that either may be the wrong one.

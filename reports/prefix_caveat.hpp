@@ -17,11 +17,11 @@ inline std::string prefix_caveat(const History& history, const Anomaly& anomaly)
   }));
   std::string text = "These states follow from the operations of the counterexample alone";
   if (relaxed > 0) text += ", with " + counted(relaxed, "acknowledged operation") + " taken as optional";
-  text += ". The system may never have been in them.";
-  const bool has_culprit = std::ranges::count(anomaly.prefix, anomaly.culprit, &PrefixStep::operation) > 0;
-  if (has_culprit && anomaly.is_culprit_certain && !anomaly.sources.empty())
-    text += " This order goes by values alone, so it gets past the read that the versions show to be stale.";
-  return text;
+  return text + ". The system may never have been in them.";
+}
+
+inline std::string prefix_title(const Anomaly& anomaly) {
+  return anomaly.is_prefix_longest ? "Longest legal prefix" : "Legal prefix";
 }
 
 }  // namespace faultline::reports

@@ -11,6 +11,7 @@
 #include <cmath>
 #include <utility>
 
+#include "history/base/difference.hpp"
 #include "history/base/phrases.hpp"
 #include "history/mvcc/operations.hpp"
 
@@ -108,8 +109,12 @@ std::string lock_text(const Operation& o, bool is_of_a_run) {
 
 }  // namespace
 
-std::string operation_text(const History& history, OperationIndex operation, bool with_key, std::size_t limit) {
+std::string operation_text(const History& history, OperationIndex operation, bool with_key, std::size_t limit,
+                           std::size_t difference) {
   const Operation o = history.operation(operation);
+  const auto shown = [&](const Value& value) {
+    return cut(from_difference(value.to_string(), difference, limit), limit);
+  };
   if (mvcc::is_mvcc_operation(o)) return outside(mvcc::describe(o), limit);
   if (o.f == "txn")
     return cut(steps_text(o.is_ok() && !o.output.is_null() ? o.output : o.input), limit) +
@@ -122,17 +127,22 @@ std::string operation_text(const History& history, OperationIndex operation, boo
   const bool takes_input = !o.input.is_null() && o.f != "read";
   if (takes_input && o.f == "cas" && o.input.is_pair()) {
     const auto pair = o.input.as_list();
-    text += " " + show(pair[0], limit) + "→" + show(pair[1], limit);
+    text += " " + shown(pair[0]) + "→" + shown(pair[1]);
   } else if (takes_input) {
-    text += " " + show(o.input, limit);
+    text += " " + shown(o.input);
   }
   if (o.is_ok() && !(takes_input && (o.output.is_null() || o.output == o.input)) && (observes || !o.output.is_null())) {
-    text += (takes_input ? " = " : " → ") + show(o.output, limit);
+    text += (takes_input ? " = " : " → ") + shown(o.output);
   } else if (observes && o.is_open()) {
     text += " → ?";
   }
   if (o.outcome == Outcome::fail) text += " failed";
   return text;
+}
+
+std::string operation_text(const History& history, const Anomaly& anomaly, OperationIndex operation,
+                           std::size_t limit) {
+  return operation_text(history, operation, anomaly.key.is_list(), limit, first_difference(history, anomaly.core));
 }
 
 std::string process_text(const History& history, OperationIndex operation) {

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include <faultline/history.hpp>
+#include <faultline/verdict.hpp>
 
 namespace faultline::reports {
 
@@ -32,6 +33,9 @@ std::string show_key(const Value& key, std::size_t limit = value_limit);
 bool only_observes(std::string_view f);
 // "write 5", "read → 3", "cas 1→2", "read → ?".
 std::string operation_text(const History& history, OperationIndex operation, bool with_key = false,
+                           std::size_t limit = value_limit, std::size_t difference = 0);
+// The same within a counterexample, whose long values are shown where they differ.
+std::string operation_text(const History& history, const Anomaly& anomaly, OperationIndex operation,
                            std::size_t limit = value_limit);
 // Who asked for it: "client 4", or the client's name.
 std::string process_text(const History& history, OperationIndex operation);

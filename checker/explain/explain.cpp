@@ -9,6 +9,7 @@
 #include <faultline/text.hpp>
 
 #include "explain/classes/classify.hpp"
+#include "history/base/difference.hpp"
 #include "models/words.hpp"
 #include "original.hpp"
 #include "recording.hpp"
@@ -47,9 +48,37 @@ class Explainer {
     anomaly_.doubt = core_.doubt;
     for (const Item& item : core_.items)
       (item.completed == none ? anomaly_.context : anomaly_.core).push_back(item.operation);
+    difference_ = first_difference(history_, anomaly_.core);
     find_prefix();
-    find_candidates();
+    if (prefix_known_) find_candidates(next());
     find_class();
+    return std::move(anomaly_);
+  }
+
+  // The longest prefix may get past the read that the sentence blames, or order the writes against their versions. Then
+  // the order of the other operations takes its place, up to that read.
+  Anomaly with_prefix_of_sentence(Anomaly anomaly) {
+    anomaly_ = std::move(anomaly);
+    const auto blamed = std::ranges::find(core_.items, anomaly_.culprit, &Item::operation);
+    const bool blames_read = anomaly_.is_culprit_certain && blamed != core_.items.end() && blamed->completed != none &&
+                             model_.observer(blamed->call);
+    if (!blames_read || anomaly_.prefix.empty() || !anomaly_.one_minimal || agrees_with_sentence())
+      return std::move(anomaly_);
+    const auto culprit = static_cast<std::uint32_t>(blamed - core_.items.begin());
+    std::optional<Order> order = order_without(culprit);
+    if (!order) return std::move(anomaly_);
+    const auto is_too_late = [&](std::uint32_t i) { return core_.items[i].invoked > blamed->completed; };
+    order->erase(std::ranges::find_if(*order, is_too_late), order->end());
+    const auto placed = [this] {
+      return std::ranges::count_if(anomaly_.prefix, [this](const PrefixStep& step) {
+        return std::ranges::contains(anomaly_.core, step.operation);
+      });
+    };
+    const auto longest = placed();
+    difference_ = first_difference(history_, anomaly_.core);
+    set_prefix(std::move(*order));
+    anomaly_.is_prefix_longest = placed() == longest;
+    find_candidates({culprit});
     return std::move(anomaly_);
   }
 
@@ -60,12 +89,71 @@ class Explainer {
     if (core_.items.size() > most_when_late && !model_.keeps_changes && budget_.stopped()) return;
     const BruteForceResult found = model_.search_until(core_.items, max_prefix_steps, is_overdue_);
     if (found.kind != VerdictKind::invalid) return;  // out of steps: what was found need not be the longest
+    set_prefix(found.order);
+  }
+
+  void set_prefix(Order order) {
     prefix_known_ = true;
-    prefix_ = found.order;
+    prefix_ = std::move(order);
     states_ = model_.states(core_.items, prefix_);
+    anomaly_.prefix.clear();
     for (std::size_t i = 0; i < prefix_.size(); ++i) {
+      if (const auto value = long_value_after(i + 1)) states_[i + 1] = shown(*value, difference_);
       anomaly_.prefix.push_back({.operation = core_.items[prefix_[i]].operation, .state = states_[i + 1]});
     }
+  }
+
+  // A model clips its states, and so may show two long values of a register alike.
+  [[nodiscard]] std::optional<Value> long_value_after(std::size_t steps) const {
+    if (difference_ == 0 || !is_register()) return std::nullopt;
+    const Order order(prefix_.begin(), prefix_.begin() + static_cast<std::ptrdiff_t>(steps));
+    for (const std::uint32_t i : order) {
+      const Call& call = core_.items[i].call;
+      const Value& value = call.f == "cas" ? call.input.as_list()[1] : call.input.is_null() ? call.output : call.input;
+      const Call read{.f = model_.name == "kv" ? "get" : "read", .input = {}, .output = value, .result_known = true};
+      if (!model_.refusal(core_.items, order, read)) return value;
+    }
+    return std::nullopt;
+  }
+
+  // A read comes after the write that made its version.
+  [[nodiscard]] std::pair<std::int64_t, bool> place_by_version(const Item& item) const {
+    return {recorded(item).version, model_.observer(item.call)};
+  }
+
+  [[nodiscard]] bool agrees_with_sentence() const {
+    std::int64_t newest = unversioned;
+    for (const PrefixStep& step : anomaly_.prefix) {
+      const std::int64_t version = recorded(*std::ranges::find(core_.items, step.operation, &Item::operation)).version;
+      if (step.operation == anomaly_.culprit || (version != unversioned && newest != unversioned && version < newest))
+        return false;
+      if (version != unversioned) newest = version;
+    }
+    return std::ranges::contains(anomaly_.candidates, anomaly_.culprit, &Candidate::operation);
+  }
+
+  [[nodiscard]] bool is_legal(const Order& order) const {
+    EventIndex latest = 0;
+    for (auto step = order.begin(); step != order.end(); ++step) {
+      const Item& item = core_.items[*step];
+      if (item.completed < latest || model_.refusal(core_.items, Order(order.begin(), step), item.call)) return false;
+      latest = std::max(latest, item.invoked);
+    }
+    return true;
+  }
+
+  // A legal order of the other operations of the core. It follows their versions if it can.
+  [[nodiscard]] std::optional<Order> order_without(std::uint32_t left_out) const {
+    constexpr std::size_t most_sorted = 100;
+    Items others = core_.items;
+    others.erase(others.begin() + left_out);
+    BruteForceResult found = model_.search_until(others, max_prefix_steps, is_overdue_);
+    if (found.kind != VerdictKind::valid) return std::nullopt;
+    for (std::uint32_t& i : found.order) i += i >= left_out ? 1 : 0;
+    Order by_version = found.order;
+    std::ranges::stable_sort(by_version, {}, [this](std::uint32_t i) { return place_by_version(core_.items[i]); });
+    const bool has_version = !by_version.empty() && recorded(core_.items[by_version.back()]).version != unversioned;
+    return has_version && by_version.size() <= most_sorted && is_legal(by_version) ? by_version : found.order;
   }
 
   // What may come next: not placed, and invoked before the first of those that must still come has returned.
@@ -106,19 +194,19 @@ class Explainer {
   }
 
   std::string name_of(const Item& item) const {
-    return fmt::format("{} by {} ({})", phrase_of(history_, item.invoked, item.call), client(history_, item.invoked),
-                       place_of(item));
+    return fmt::format("{} by {} ({})", phrase_of(history_, item.invoked, item.call, difference_),
+                       client(history_, item.invoked), place_of(item));
   }
 
   [[nodiscard]] std::string needs(const Call& call) const {
     if (model_.keeps_changes) return call.output.is_null() ? "" : shown(call.output);
     if (model_.name == "fencing") return "";  // its sentences say what a token needs
-    if (call.f == "cas") return (call.failed ? "not " : "") + shown(call.input.as_list()[0]);
+    if (call.f == "cas") return (call.failed ? "not " : "") + shown(call.input.as_list()[0], difference_);
     if (call.f == "acquire" || call.f == "try_acquire") return call.failed ? "held" : "free";
     if (call.f == "release") return "held";
     constexpr std::array<std::string_view, 5> observing{"read", "get", "dequeue", "pop", "contains"};
     const bool observes = std::find(observing.begin(), observing.end(), call.f) != observing.end();
-    return call.result_known && observes ? shown(call.output) : "";
+    return call.result_known && observes ? shown(call.output, difference_) : "";
   }
 
   [[nodiscard]] bool is_register() const {
@@ -132,18 +220,21 @@ class Explainer {
     return model_.refusal(core_.items, prefix_, succeeded).has_value();
   }
 
-  void find_candidates() {
-    if (!prefix_known_) return;
+  void find_candidates(const Order& candidates) {
+    anomaly_.candidates.clear();
     const std::uint32_t blocked = stuck();
     const Item* const before = origin();
     const std::string since = before == nullptr ? "" : fmt::format(" ({})", place_of(*before));
-    for (const std::uint32_t i : next()) {
+    for (const std::uint32_t i : candidates) {
       if (anomaly_.candidates.size() == max_candidates) break;
       const Item& item = core_.items[i];
       const auto refusal = model_.refusal(core_.items, prefix_, item.call);
       Candidate candidate{
           .operation = item.operation, .legal = !refusal, .needs = needs(item.call), .has = states_.back(), .why = {}};
-      if (refusal) {
+      if (refusal && difference_ > 0 && is_register() && !candidate.needs.empty()) {
+        candidate.why =
+            fmt::format("{} expects {}, but finds {}{}", name_of(item), candidate.needs, candidate.has, since);
+      } else if (refusal) {
         candidate.why = fmt::format("{} {}{}", name_of(item), refusal->empty() ? "is not possible" : *refusal, since);
       } else {
         Order longer = prefix_;
@@ -241,8 +332,9 @@ class Explainer {
   std::string result_of(const Item& item) const {
     const std::string& f = history_.functions()[history_.operation_function(item.operation)];
     if (item.call.f == "cas" && (f == "swap" || f == "write" || f == "put"))  // It returned what it replaced.
-      return ", which returned " + shown(item.call.input.as_list()[0]);
-    return item.call.result_known && !item.call.output.is_null() ? ", which returned " + shown(item.call.output) : "";
+      return ", which returned " + shown(item.call.input.as_list()[0], difference_);
+    const bool has_result = item.call.result_known && !item.call.output.is_null();
+    return has_result ? ", which returned " + shown(item.call.output, difference_) : "";
   }
 
   // The sentence of an anomaly without a class. A refusal that ends with a full stop holds in every state.
@@ -337,6 +429,7 @@ class Explainer {
   const Engine& engine_;
   const Budget& budget_;
   const Stop is_overdue_;
+  std::size_t difference_ = 0;  // see difference.hpp
   bool prefix_known_ = false;
   Order prefix_;
   std::vector<std::string> states_{""};  // before the prefix and after each of its steps
@@ -413,6 +506,7 @@ Anomaly explain(const History& history, const ModelView& model, const Items& ite
   FL_ASSERT(found.kind == VerdictKind::invalid && !items.empty());
   const auto finished = [&](const Core& core, Anomaly anomaly) {
     anomaly = with_versions_applied(history, items, core, std::move(anomaly));
+    anomaly = Explainer(history, model, items, core, engine, budget, is_overdue).with_prefix_of_sentence(anomaly);
     return with_recording_remark(history, model, items, core.items, std::move(anomaly), engine, budget);
   };
   if (auto shrunk = shrink_by_elements(history, model, items, engine, budget, is_overdue))
@@ -441,6 +535,8 @@ std::optional<Anomaly> explain(const History& history, const ModelView& model, c
   // The excerpt need not have the write that a read returned.
   if (has_versions(shrunk.core.items) && !budget.stopped())
     shrunk.anomaly = with_versions_applied(history, excerpt.all_items(), shrunk.core, std::move(shrunk.anomaly));
+  shrunk.anomaly = Explainer(history, model, excerpt.items, shrunk.core, engine, budget, is_overdue)
+                       .with_prefix_of_sentence(shrunk.anomaly);
   return with_recording_remark(history, model, excerpt.items, shrunk.core.items, std::move(shrunk.anomaly), engine,
                                budget, &excerpt);
 }
@@ -449,6 +545,7 @@ Anomaly explain_core(const History& history, const ModelView& model, const Items
                      const Engine& engine, const Budget& budget) {
   Anomaly anomaly = Explainer(history, model, items, core, engine, budget, budget.stop).run();
   anomaly = with_versions_applied(history, items, core, std::move(anomaly));
+  anomaly = Explainer(history, model, items, core, engine, budget, budget.stop).with_prefix_of_sentence(anomaly);
   return with_recording_remark(history, model, items, core.items, std::move(anomaly), engine, budget);
 }
 

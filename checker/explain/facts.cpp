@@ -7,6 +7,7 @@
 #include <faultline/client_names.hpp>
 #include <faultline/text.hpp>
 
+#include "history/base/difference.hpp"
 #include "models/plain.hpp"
 
 namespace faultline {
@@ -15,27 +16,30 @@ namespace {
 constexpr std::size_t clip_limit = 200;
 }
 
-std::string shown(const Value& value) { return clip(value.to_string(), clip_limit); }
+std::string shown(const Value& value, std::size_t difference) {
+  return clip(from_difference(value.to_string(), difference, clip_limit), clip_limit);
+}
 
 std::string bare(const Value& value) {
   return value.is_string() || value.is_keyword() ? clip(escape_controls(value.as_text()), clip_limit) : shown(value);
 }
 
-std::string phrase(const Call& call) {
+std::string phrase(const Call& call, std::size_t difference) {
   std::string text = clip(escape_controls(call.f), clip_limit);
   if (call.f == "cas" && call.input.is_pair()) {
-    return fmt::format("{} {}→{}", text, shown(call.input.as_list()[0]), shown(call.input.as_list()[1]));
+    return fmt::format("{} {}→{}", text, shown(call.input.as_list()[0], difference),
+                       shown(call.input.as_list()[1], difference));
   }
   const bool asks = call.f == "read" || call.f == "get" || call.input.is_null();
-  return asks ? text : fmt::format("{} {}", text, shown(call.input));
+  return asks ? text : fmt::format("{} {}", text, shown(call.input, difference));
 }
 
-std::string phrase_of(const History& history, EventIndex invoked, const Call& call) {
+std::string phrase_of(const History& history, EventIndex invoked, const Call& call, std::size_t difference) {
   const std::string& f = history.functions()[history.function(invoked)];
   const Value& asked = history.value(invoked);
   const bool only_answered = asked.is_null() && call.result_known && call.input == call.output;
-  if (f == call.f && !only_answered && !is_timed(call)) return phrase(call);
-  return phrase({.f = f, .input = asked, .output = {}, .result_known = false});
+  if (f == call.f && !only_answered && !is_timed(call)) return phrase(call, difference);
+  return phrase({.f = f, .input = asked, .output = {}, .result_known = false}, difference);
 }
 
 std::string place(const History& history, EventIndex event) {
@@ -54,7 +58,11 @@ std::string capital(std::string text) {
 }
 
 Facts::Facts(const History& history, const Items& items, const Core& core)
-    : history_(history), since_(core.since), was_right_before_(core.was_right_before), stop_(core.stop) {
+    : history_(history),
+      difference_(first_difference(history, core.operations)),
+      since_(core.since),
+      was_right_before_(core.was_right_before),
+      stop_(core.stop) {
   FL_ASSERT(!items.empty());
   const std::uint32_t key = history.key_id(history.invoked(items.front().operation));
   key_ = history.keys()[key];
@@ -112,8 +120,10 @@ std::vector<const Fact*> Facts::core() const {
   return core;
 }
 
+std::string Facts::text(const Value& value) const { return shown(value, difference_); }
+
 std::string Facts::key_is(const Value& value) const {
-  return key_.is_null() ? shown(value) : fmt::format("{} = {}", bare(key_), shown(value));
+  return key_.is_null() ? text(value) : fmt::format("{} = {}", bare(key_), text(value));
 }
 
 std::string Facts::key_name(std::string_view otherwise) const {
@@ -150,7 +160,8 @@ std::string Facts::where(const Fact& fact) const {
 }
 
 std::string Facts::act(const Fact& fact) const {
-  return fmt::format("{} by {} ({})", phrase_of(history_, fact.invoked, fact.call), who(fact), where(fact));
+  return fmt::format("{} by {} ({})", phrase_of(history_, fact.invoked, fact.call, difference_), who(fact),
+                     where(fact));
 }
 
 std::string Facts::saw(const Fact& read) const {

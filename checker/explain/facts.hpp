@@ -63,6 +63,8 @@ class Facts {
   // Where the core begins, or null.
   [[nodiscard]] const Fact* since() const;
 
+  // "3"; a long value is shown where it differs from the others of the core.
+  [[nodiscard]] std::string text(const Value& value) const;
   // "x = 3", or "3" for a history about one object
   [[nodiscard]] std::string key_is(const Value& value) const;
   // "x", or what to call it in a history about one object.
@@ -90,6 +92,7 @@ class Facts {
  private:
   const History& history_;
   Value key_;
+  std::size_t difference_;  // see difference.hpp
   OperationIndex since_;
   std::function<bool(OperationIndex, EventIndex)> was_right_before_;
   Stop stop_;
@@ -97,14 +100,14 @@ class Facts {
   std::vector<Fact> facts_;  // by invocation
 };
 
-// "3", clipped.
-std::string shown(const Value& value);
+// "3", clipped so that the byte at `difference` stays visible.
+std::string shown(const Value& value, std::size_t difference = 0);
 // As a name: a string without its quotes.
 std::string bare(const Value& value);
 // "write 5", "cas 3→5", "enqueue 1", "read"
-std::string phrase(const Call& call);
+std::string phrase(const Call& call, std::size_t difference = 0);
 // The same as it was recorded: a model may see other words for it, a `delete` as a write of nil.
-std::string phrase_of(const History& history, EventIndex invoked, const Call& call);
+std::string phrase_of(const History& history, EventIndex invoked, const Call& call, std::size_t difference = 0);
 // "line 17", or "event 16" if the history was not read from a file.
 std::string place(const History& history, EventIndex event);
 // "client 3": what the client of an event is called. Every sentence has it from here.

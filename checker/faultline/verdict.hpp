@@ -98,6 +98,8 @@ struct Anomaly {
   std::vector<OperationIndex> sources = {};
   // Of a large set: the only elements, sorted, that the core and its reads are about. See certificate.hpp.
   std::optional<std::vector<Value>> elements = {};
+  // False if a longer prefix exists that contradicts the sentence, because it gets past the culprit.
+  bool is_prefix_longest = true;
 };
 
 // How often a run reached a situation that some bugs need: "watches cancelled", 0.

@@ -96,6 +96,7 @@ KeyProof proof_of(const Anomaly& anomaly) {
                  .since = anomaly.since,
                  .prices = anomaly.prices,
                  .elements = anomaly.elements};
+  if (!anomaly.is_prefix_longest) return proof;
   for (const PrefixStep& step : anomaly.prefix) proof.order.push_back(step.operation);
   return proof;
 }

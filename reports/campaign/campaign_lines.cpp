@@ -169,7 +169,9 @@ std::vector<MarkedLine> check_counts(const std::vector<Property>& checks) {
     if (number > 0) counts.push_back({glyph, fmt::format("{} {}", amount, words)});
   };
   add("✓", count(Property::State::held), "passed");
-  add("✗", count(Property::State::broken), "failed");
+  const auto known = static_cast<std::size_t>(std::ranges::count_if(checks, &Property::is_known));
+  add("✗", count(Property::State::broken) - known, "failed");
+  add("–", known, "known to fail");
   add("–", count(Property::State::not_tested), "not tested");
   return counts;
 }

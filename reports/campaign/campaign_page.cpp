@@ -47,21 +47,26 @@ constexpr const char* campaign_rules = R"css(
 }
 )css";
 
-std::string since_last_night(const CampaignReport& report, const CampaignFinding& finding) {
+std::string since_last_night(const CampaignReport& report, const CampaignFinding& finding,
+                             const CampaignExtras& extras) {
   if (finding.state == FindingState::again)
     return " It was first seen on " + outside(finding.since.substr(0, 10)) + ".";
   if (finding.state == FindingState::overdue) return " It was accepted only until " + outside(finding.until) + ".";
   if (finding.clean_nights > 0) return " It is back after " + counted(finding.clean_nights, "clean night") + ".";
   if (report.nights.empty()) return {};
+  const auto trend = std::ranges::find(extras.trends, finding.id, &FindingTrend::id);
+  if (trend != extras.trends.end() && trend->nights.size() > 1 &&
+      trend->nights.end()[-2] == FindingTrend::Night::not_tested)
+    return " It was not tested the night before.";
   const std::string& commit = report.nights.back().commit;
   return " It was not seen the night before" + (commit.empty() ? "" : ", at commit " + outside(commit, 40)) + ".";
 }
 
-std::string campaign_page_sentence(const CampaignReport& report) {
+std::string campaign_page_sentence(const CampaignReport& report, const CampaignExtras& extras) {
   const CampaignFinding* leading = leading_finding(report);
   const std::vector<RefusedTest> refused = refused_tests(report);
   if (leading == nullptr) return refused.empty() ? campaign_sentence(report) : refusal_sentence(refused.front());
-  return finding_title(*leading) + "." + since_last_night(report, *leading);
+  return finding_title(*leading) + "." + since_last_night(report, *leading, extras);
 }
 
 std::string share_text(std::size_t part, std::size_t whole) {
@@ -74,7 +79,8 @@ std::vector<std::pair<std::string, std::string>> tested_amounts(const CampaignRe
   if (!report.test_marks.empty()) {
     const auto has_result = [](const auto& mark) { return mark.second != "untested"; };
     const auto with_result = static_cast<std::size_t>(std::ranges::count_if(report.test_marks, has_result));
-    amounts.emplace_back("Tests of the Raft suite", share_text(with_result, report.test_marks.size()));
+    amounts.emplace_back("Tests of the Raft suite",
+                         share_text(with_result, std::max(with_result, report.applying_tests)));
   }
   if (report.hunt && report.hunt->episodes > 0)
     amounts.emplace_back("Random fault sequences", grouped(report.hunt->episodes));
@@ -179,7 +185,7 @@ std::string render_campaign_page(const CampaignReport& report, const CampaignExt
                    date_and_commit(report.utc, report.commit), time_text(report.seconds)},
        .tone = verdict_tone(report),
        .verdict = headline,
-       .sentence = plain_sentence(campaign_page_sentence(report)),
+       .sentence = plain_sentence(campaign_page_sentence(report, extras)),
        .tabs = {{"summary", "Summary", [&](HtmlWriter& html) { write_campaign_summary(html, report, extras); }},
                 {"findings", "Other findings", findings_tab},
                 {"runs", "Runs", [&report](HtmlWriter& html) { write_runs_tab(html, report); }},

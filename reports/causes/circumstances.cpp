@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "history/base/lower_case.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {
@@ -36,6 +37,9 @@ struct MissedWrite {
   std::int64_t term_of_write;
   Roles::ForgottenTerm forgotten;
 };
+
+// Systems have many words for a follower, and only these for a node that seeks office.
+bool is_candidate(const Roles::State& state) { return lower_case(state.role).contains("candidate"); }
 
 // "; n2 was elected in its place". It is empty if the node succeeded itself.
 std::string successor_clause(const Roles& roles, const MissedWrite& miss) {
@@ -121,6 +125,7 @@ std::string circumstance_sentence(const History& history, const Roles& roles, co
       return "A majority lost power, and forgot a write that had been read.";
     case Circumstance::deposed_leader:
       if (miss.before.leads) return node + " answered as a deposed leader" + successor_clause(roles, miss) + ".";
+      if (is_candidate(miss.before)) return node + " answered as a " + miss.before.role + ".";
       return fmt::format("{} answered as a follower of the deposed leader {}.", node,
                          roles.leader(miss.before.term, miss.asked));
     case Circumstance::upgraded: return "The write was stored before a change of version.";
@@ -128,7 +133,8 @@ std::string circumstance_sentence(const History& history, const Roles& roles, co
     case Circumstance::new_leader: return node + " answered while a new leader took office.";
     case Circumstance::restarted: return node + " answered just after it had restarted.";
     case Circumstance::applied_twice: return "A value came back before its write was acknowledged, as after a retry.";
-    case Circumstance::follower: return node + " answered as a follower.";
+    case Circumstance::follower:
+      return node + " answered as a " + (is_candidate(miss.before) ? miss.before.role : "follower") + ".";
     case Circumstance::other: return {};
   }
   FL_ASSERT(false && "unknown circumstance");

@@ -39,7 +39,8 @@ void Roles::add(const SystemEvent& sample, const SystemEvent* previous) {
             .follows = !sample.status.leads() && !sample.status.role.empty(),
             .term = sample.status.term.value_or(before.term),
             .start = sample.start,
-            .restarted = sample.start > before.start ? sample.time : before.restarted};
+            .restarted = sample.start > before.start ? sample.time : before.restarted,
+            .role = outside(sample.status.role, 40)};
   const bool stays_in_office = before.leads && before.term == now.term && before.start == now.start;
   if (now.leads && !stays_in_office) {
     const std::int64_t highest = elections_.empty() ? 0 : elections_.back().highest_term;

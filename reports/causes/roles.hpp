@@ -25,6 +25,7 @@ class Roles {
     bool leads = false, follows = false;
     std::int64_t term = 0, start = 1;
     Instant restarted = no_time;  // the first sample of this start, unless it is the first start
+    std::string role = {};        // as it was recorded
   };
   struct Election {
     Instant time = no_time;

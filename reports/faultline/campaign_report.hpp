@@ -214,6 +214,7 @@ struct CampaignReport {
   std::optional<Comparison> comparison = {};           // if there is an earlier night
   // By target and id: how many of Raft's messages have met each situation. Reports show these instead of a hunt's.
   std::map<std::string, std::map<std::string, std::uint64_t>> raft_situations = {};
+  std::size_t applying_tests = 0;  // of the Raft suite, to this system
 };
 
 struct CampaignCounts {

@@ -40,7 +40,8 @@ struct Property {
   std::vector<TestGoal> gaps = {};         // the parts of it that were not tested
   std::vector<std::string> excused = {};   // the failures that a fault excuses
 
-  Duration limit = {};  // of the failover, if one was checked
+  Duration limit = {};    // of the failover, if one was checked
+  bool is_known = false;  // all its findings are
 
   [[nodiscard]] State state() const;
   // Whether it makes a result unknown that has no findings, or only known ones.

@@ -26,7 +26,9 @@ void write_check_rows(HtmlWriter& html, std::span<const Property> checks) {
   for (const Property& check : checks) {
     const PropertyMark mark = mark_of(check);
     html.open("li", {{"class", std::string(mark.tone)}}).element("b", {}, mark.glyph);
-    html.element("span", {}, mark.tone == "bad" ? failure_of(check) : outside(check.claim)).open("div");
+    const bool is_broken = check.state() == Property::State::broken;
+    const std::string title = is_broken ? failure_of(check) : outside(check.claim);
+    html.element("span", {}, check.is_known ? "Known to fail: " + outside(check.claim) : title).open("div");
     for (const std::string& line : property_details(check)) html.value_element("div", {}, line);
     html.close("div").close("li").line_break();
   }

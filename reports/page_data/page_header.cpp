@@ -1,13 +1,16 @@
 #include "page_header.hpp"
 
+#include <faultline/client_names.hpp>
 #include <faultline/formats.hpp>
 
 #include <algorithm>
 #include <array>
 #include <deque>
 #include <limits>
+#include <map>
 #include <optional>
 #include <unordered_map>
+#include <unordered_set>
 
 #include "json_writer.hpp"
 #include "properties/program_properties.hpp"
@@ -64,6 +67,49 @@ void write_names(JsonWriter& json, const History& history, const PageHeader& hea
   constexpr std::array column_names{"kind", "index", "time",  "lane",  "line",   "process", "f",
                                     "key",  "node",  "error", "input", "output", "input2",  "output2"};
   json.key("columns").strings(column_names, /*in_line=*/true);
+}
+
+// Of the clients that are not known by their number.
+void write_client_names(JsonWriter& json, const History& history, const Carried& carried) {
+  std::unordered_set<Process> seen;
+  json.key("clients").open_object(true);
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    const EventIndex invoked = history.invoked(o);
+    if (!carried(o) || !seen.insert(history.process(invoked)).second) continue;
+    const std::string number = std::to_string(history.process(invoked)), name = client_text(history, invoked);
+    if (name != number) json.key(number).string(outside(name, 80));
+  }
+  json.close();
+}
+
+// A transaction has no key of its own. This lists those that touch each key: all of them, or those around the first anomaly.
+void write_transaction_keys(JsonWriter& json, const ReportInput& input, const Carried& carried) {
+  constexpr OperationIndex most_operations = 50'000;
+  const History& history = *input.history;
+  const Anomaly* anomaly = leading_anomaly(input);
+  const OperationIndex centre = anomaly == nullptr || anomaly->core.empty() ? 0 : anomaly->core.back();
+  const OperationIndex first =
+      history.operation_count() <= most_operations ? 0 : centre - std::min(centre, most_operations / 2);
+  std::map<Value, std::vector<std::uint32_t>> by_key;
+  for (OperationIndex o = first; o < history.operation_count() && o - first < most_operations; ++o) {
+    const auto position = carried(o);
+    if (!position || history.functions()[history.operation_function(o)] != "txn") continue;
+    const Operation txn = history.operation(o);
+    const Value& steps = txn.is_ok() && txn.output.is_list() ? txn.output : txn.input;
+    if (!steps.is_list()) continue;
+    for (const Value& step : steps.as_list()) {
+      if (!step.is_list() || step.as_list().size() < 2) continue;
+      std::vector<std::uint32_t>& positions = by_key[step.as_list()[1]];
+      if (positions.empty() || positions.back() != *position) positions.push_back(*position);
+    }
+  }
+  json.key("transaction_keys").open_list();
+  for (const auto& [key, positions] : by_key) {
+    json.open_list(true).string(show_key(key, 80)).open_list(true);
+    for (const std::uint32_t position : positions) json.number(position);
+    json.close().close();
+  }
+  json.close();
 }
 
 void write_faults(JsonWriter& json, const History& history, const PageClock& clock) {
@@ -254,6 +300,8 @@ std::string page_header_json(const ReportInput& input, const PageClock& clock, c
   json.key("total").number(history.operation_count()).key("carried").number(header.operations);
   json.key("stride").number(header.stride).key("lanes").number(header.lane_count).key("lines").boolean(header.lines);
   write_names(json, history, header);
+  write_client_names(json, history, carried);
+  write_transaction_keys(json, input, carried);
   write_faults(json, history, clock);
   write_verdicts(json, input);
   write_anomalies(json, input, carried);

@@ -204,8 +204,7 @@ class Layout {
       box.open = !ends(o);
       box.x = axis.x(begin(o));
       box.width = std::max(minimum_box, (box.open ? t_.right : axis.x(end(o))) - box.x);
-      const bool with_key = anomaly_.key.is_list();
-      box.label = operation_text(history_, o, with_key, 24) +
+      box.label = operation_text(history_, anomaly_, o, 24) +
                   (box.culprit ? " ✗" : " " + std::string(outcome_glyph(box.outcome)));
       box.tooltip = tooltip(o);
     }

@@ -46,7 +46,7 @@ std::vector<std::string> property_gaps(std::vector<TestGoal> gaps) {
 }  // namespace
 
 PropertyMark mark_of(const Property& property) {
-  if (property.state() == Property::State::broken) return {"✗", "bad"};
+  if (property.state() == Property::State::broken) return {"✗", property.is_known ? "unknown" : "bad"};
   if (property.state() == Property::State::held) return {"✓", "good"};
   return property.makes_unknown() ? PropertyMark{"?", "unknown"} : PropertyMark{"–", "untested"};
 }

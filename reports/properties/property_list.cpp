@@ -144,18 +144,29 @@ std::vector<Property> campaign_properties(const CampaignReport& report) {
   using namespace reports;
   std::vector<Property> list = report.properties;
   merge_consistency_claims(list);
+  std::vector<Property> fresh = list;  // with only the findings that are not known
+  for (Property& property : fresh) {
+    if (property.is_known) property.findings.clear();
+  }
   for (const CampaignFinding& one : report.findings) {
     const Finding finding{.detector = one.anomaly, .sentence = {}, .signature = one.is_of_nodes ? one.shape : ""};
     const std::string title = finding_title(one) + (one.state == FindingState::known ? " (known)" : "");
-    add_finding(list, finding, title);
+    const auto add = [&](const Finding& seen) {
+      add_finding(list, seen, title);
+      if (one.state != FindingState::known) add_finding(fresh, seen, title);
+    };
+    add(finding);
     for (const Finding& symptom : one.symptoms) {
       if (symptom.origin != Origin::simulator &&
           (property_of(symptom) != property_of(finding) || symptom.is_of_nodes() != one.is_of_nodes))
-        add_finding(list, symptom, title);
+        add(symptom);
     }
   }
   // Runs with different limits make different claims, and a finding does not say which of them it breaks.
-  for (Property& property : list) property.findings = property_in(list, property.id).findings;
+  for (Property& property : list) {
+    property.findings = property_in(list, property.id).findings;
+    property.is_known = !property.findings.empty() && property_in(fresh, property.id).findings.empty();
+  }
   for (auto [cell, goals] : report.tested) {
     for (TestGoal& goal : goals) goal.scope = cell;
     add_gaps(list, goals);

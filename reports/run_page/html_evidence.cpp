@@ -65,16 +65,15 @@ std::vector<Mark> marks_of(const Conclusion& conclusion, const std::string& sent
   return marks;
 }
 
-void write_operation(HtmlWriter& html, const History& history, OperationIndex o, bool with_key, bool context) {
+void write_operation(HtmlWriter& html, const History& history, const Anomaly& anomaly, OperationIndex o, bool context) {
   html.open("td").open("span", {{"class", "op-text"}}).text(process_text(history, o) + " ");
-  html.value(operation_text(history, o, with_key)).close("span");
+  html.value(operation_text(history, anomaly, o)).close("span");
   if (context) html.text(" (context)");
   html.close("td");
 }
 
 // Steps [from, to) of the prefix.
 void write_steps(HtmlWriter& html, const History& history, const Anomaly& anomaly, std::size_t from, std::size_t to) {
-  const bool with_key = anomaly.key.is_list();
   html.open("div", {{"class", "table"}}).open("table");
   html.column_heads({"operation", "state in this order"}, /*is_numbered=*/true);
   for (std::size_t i = from; i < to; ++i) {
@@ -86,7 +85,7 @@ void write_steps(HtmlWriter& html, const History& history, const Anomaly& anomal
     html.open("tr", {{"data-op", fmt::format("{}", step.operation)}, {"data-step", fmt::format("{}", i + 1)}})
         .open("td", {{"class", "n"}});
     html.element("span", {{"class", context ? "disc step ctx" : "disc step"}}, fmt::format("{}", i + 1)).close("td");
-    write_operation(html, history, step.operation, with_key, context);
+    write_operation(html, history, anomaly, step.operation, context);
     html.open("td").value_element("span", {{"class", changed ? "mono state changed" : "mono state"}},
                                   outside(step.state));
     html.close("td").close("tr");
@@ -126,7 +125,7 @@ void write_candidates(HtmlWriter& html, const History& history, const Anomaly& a
         .element("span", {{"class", candidate.legal ? "disc maybe" : "disc x"}}, candidate.legal ? "?" : "✗")
         .text(" ");
     html.open("span", {{"class", "op-text"}}).text(process_text(history, candidate.operation) + " ");
-    html.value(operation_text(history, candidate.operation, anomaly.key.is_list())).close("span").close("td");
+    html.value(operation_text(history, anomaly, candidate.operation)).close("span").close("td");
     html.value_element("td", {{"class", "mono"}}, outside(candidate.needs))
         .value_element("td", {{"class", "mono"}}, outside(candidate.has));
     html.close("tr");
@@ -237,7 +236,7 @@ void write_evidence(HtmlWriter& html, const History& history, const Anomaly& ano
   const std::set<OperationIndex> core(anomaly.core.begin(), anomaly.core.end());
   const auto placed = std::count_if(anomaly.prefix.begin(), anomaly.prefix.end(),
                                     [&](const PrefixStep& step) { return core.contains(step.operation); });
-  html.open(heading_tag, {{"id", name + "-prefix"}}).text("Longest legal prefix ");
+  html.open(heading_tag, {{"id", name + "-prefix"}}).text(prefix_title(anomaly) + " ");
   html.element("span", {{"class", "more"}}, fmt::format("· {} of {}, then stuck", placed, core.size()))
       .close(heading_tag);
   html.open("details").element("summary", {}, "The system may never have had these states");

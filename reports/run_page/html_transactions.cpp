@@ -87,7 +87,8 @@ class CyclePicture {
         .open("g", {{"class", txn == anomaly_.culprit ? "bad"
                               : operation.is_ok()     ? "ok"
                               : operation.is_open()   ? "open"
-                                                      : "fail"}})
+                                                      : "fail"},
+                    {"data-op", std::to_string(txn)}})
         .element("title", {}, spoken(steps));
     text("tick", gutter_, y - 29,
          fitted(fmt::format("T{} · {}{}{}", txn, process_text(history_, txn), node.empty() ? "" : " on " + node, fate),

@@ -47,13 +47,13 @@ const SuiteVariant* variant_with_unmet_situation(const SuiteTest& test) {
   return nullptr;
 }
 
-// " (2 in part)"; empty if each test that passed is complete.
+// " (2 not played in full)"; empty if each test that passed is complete.
 std::string in_part_text(const SuiteReport& report) {
   const auto is_partial = [](const SuiteTest& test) {
     return test.state() == SuiteState::passed && !test.is_complete();
   };
   const auto partial = std::ranges::count_if(report.tests, is_partial);
-  return partial == 0 ? "" : fmt::format(" ({} in part)", partial);
+  return partial == 0 ? "" : fmt::format(" ({} not played in full)", partial);
 }
 
 std::string lost_variants_text(const SuiteReport& report) {
@@ -156,7 +156,7 @@ std::string SuiteTest::note() const {
   if (state() == SuiteState::failed && !leading_variant().detail.empty()) return leading_variant().detail;
   if (state() <= SuiteState::known)
     return fmt::format("{}:{}{}", name, leading_variant().name, state() == SuiteState::known ? ", known" : "");
-  if (state() == SuiteState::passed) return is_complete() ? "" : "in part";
+  if (state() == SuiteState::passed) return is_complete() ? "" : "not played in full";
   return fmt::format("{}: {}", words_of(state()).text, spoken(why_untested()));
 }
 
@@ -382,6 +382,7 @@ Property suite_property(const SuiteReport& report) {
                                             finding == nullptr ? "A finding" : finding_title(*finding),
                                             outside(problem.played), problem.is_known ? ", known" : ""));
   }
+  property.is_known = !report.problems.empty() && report.new_problems() == 0;
   const std::size_t passed = report.count(SuiteState::passed);
   const std::size_t applying = report.applying();
   if (!report.tests.empty() && applying == 0) {

@@ -110,7 +110,7 @@ std::string junit_result(const SuiteReport& report, const SuiteTest& test) {
   std::vector<std::string> lines = unplayed_lines(report, test);
   if (test.state() == SuiteState::known) lines.insert(lines.begin(), test_line(report, test).text);
   if (test.state() != SuiteState::passed) return fmt::format(R"(<skipped message="{}"/>)", xml(join(lines, "; ")));
-  lines.insert(lines.begin(), test.is_complete() ? "passed" : "passed in part");
+  lines.insert(lines.begin(), test.is_complete() ? "passed" : "passed, but not played in full");
   return "<system-out>" + xml(join(lines, "\n")) + "</system-out>";
 }
 

@@ -33,19 +33,18 @@ std::string facts_table(const Conclusion& conclusion) {
   return text;
 }
 
-std::string operation_cell(const History& history, OperationIndex operation, bool with_key) {
-  return code(process_text(history, operation) + " " + operation_text(history, operation, with_key));
+std::string operation_cell(const History& history, const Anomaly& anomaly, OperationIndex operation) {
+  return code(process_text(history, operation) + " " + operation_text(history, anomaly, operation));
 }
 
 std::string prefix_table(const History& history, const Anomaly& anomaly) {
-  const bool with_key = anomaly.key.is_list();
   std::string text = prefix_caveat(history, anomaly) + "\n\n";
   const std::size_t skipped = anomaly.prefix.size() - std::min(anomaly.prefix.size(), max_rows);
   text += "| # | operation | state in this order |\n|---|---|---|\n";
   if (skipped > 0) text += "| | " + prose(counted(skipped, "earlier step")) + " | |\n";
   for (std::size_t i = skipped; i < anomaly.prefix.size(); ++i) {
     const PrefixStep& step = anomaly.prefix[i];
-    text += fmt::format("| {} | {} | {} |\n", i + 1, operation_cell(history, step.operation, with_key),
+    text += fmt::format("| {} | {} | {} |\n", i + 1, operation_cell(history, anomaly, step.operation),
                         code(outside(step.state)));
   }
   if (anomaly.candidates.empty()) return text;
@@ -54,7 +53,7 @@ std::string prefix_table(const History& history, const Anomaly& anomaly) {
       "|\n|---|---|---|---|---|\n";
   for (const Candidate& candidate : anomaly.candidates) {
     text += fmt::format("| {} | {} | {} | {} | {} |\n", candidate.legal ? "?" : "✗",
-                        operation_cell(history, candidate.operation, with_key), code(outside(candidate.needs)),
+                        operation_cell(history, anomaly, candidate.operation), code(outside(candidate.needs)),
                         code(outside(candidate.has)), prose(spoken(candidate.why)));
   }
   return text;
@@ -159,7 +158,7 @@ std::string render_markdown(const Conclusion& conclusion) {
     const Anomaly& anomaly = *found.front().anomaly;
     parts.push_back(anomaly.revisions ? revision_table(*anomaly.revisions)
                     : anomaly.level.empty() && !input.verdict->consistency
-                        ? "\n### Longest legal prefix\n\n" + prefix_table(*input.history, anomaly)
+                        ? "\n### " + prefix_title(anomaly) + "\n\n" + prefix_table(*input.history, anomaly)
                         : edge_list(anomaly));
   }
   if (!found.empty()) {

@@ -11,11 +11,10 @@ namespace faultline::reports {
 
 std::string prefix_lines(const History& history, const Anomaly& anomaly) {
   constexpr std::size_t max_lines = 200;
-  const bool with_key = anomaly.key.is_list();
   std::string text;
   const auto operation = [&](OperationIndex o) {
     const bool is_relaxed = history.outcome(o) == Outcome::ok && std::ranges::binary_search(anomaly.context, o);
-    return process_text(history, o) + " " + operation_text(history, o, with_key) +
+    return process_text(history, o) + " " + operation_text(history, anomaly, o) +
            (is_relaxed ? " (as if it had timed out)" : "");
   };
   const std::size_t skipped = anomaly.prefix.size() - std::min(anomaly.prefix.size(), max_lines);

@@ -145,6 +145,8 @@ std::string render_terminal(const Conclusion& conclusion, const TerminalStyle& s
       text +=
           paint.dim("when:") + " " + when + (finding->fault_before.empty() ? "" : ", " + finding->fault_before) + "\n";
     text += paint.dim("history:") + " " + history_words(input) + "\n";
+  } else if (!found.empty() && found.front().anomaly != nullptr && precedes_faults(input, *found.front().anomaly)) {
+    text += paint.dim("when:") + " no fault had begun\n";
   }
   text += style.verbose ? properties_for_terminal(properties) : checks_for_terminal(properties, sentence);
   if (const std::string held = held_faults_text(input); !held.empty())

@@ -72,8 +72,10 @@ CampaignReport with_relative_commands(CampaignReport report) {
   const std::string relative = path_from_here(report.folder);
   if (relative.starts_with('-')) return report;
   for (CampaignFinding& finding : report.findings) {
-    for (const char* word_start : {" ", " '"})
-      finding.repro = with_path_replaced(finding.repro, word_start + report.folder + "/", word_start + relative + "/");
+    for (const char* word_start : {" ", " '"}) {
+      for (std::string* text : {&finding.repro, &finding.story})
+        *text = with_path_replaced(*text, word_start + report.folder + "/", word_start + relative + "/");
+    }
   }
   report.folder = relative;
   return report;

@@ -7,6 +7,7 @@
 
 #include "files.hpp"
 #include "history/base/phrases.hpp"
+#include "pages.hpp"
 
 namespace faultline::serve {
 
@@ -15,7 +16,6 @@ namespace {
 namespace fs = std::filesystem;
 using nlohmann::json;
 
-constexpr std::size_t deepest = 4;
 constexpr std::size_t most_runs = 20'000;
 constexpr std::uint64_t verdict_limit = std::uint64_t{64} << 20U;
 constexpr std::uint64_t progress_limit = std::uint64_t{64} << 10U;
@@ -83,22 +83,52 @@ json kinds_of(const json& faults) {
 
 }  // namespace
 
-void Runs::look(const Parts& folder, std::vector<Parts>& found) const {
-  std::vector<std::string> folders;
+void Runs::look(const Parts& folder, Found& found) const {
+  std::vector<std::string> folders, pages;
+  bool is_run = false, has_history = false;
   std::error_code error;
   for (fs::directory_iterator entry(directory_ / join(folder, "/"), error), end; !error && entry != end;
        entry.increment(error)) {
     const std::string name = entry->path().filename().string();
-    if (name == "run.toml" || name == "simulation.json" || name == "verdict.json") {
-      found.push_back(folder);
-      return;
-    }
-    std::error_code ignored;
-    if (name.starts_with('.') || entry->symlink_status(ignored).type() != fs::file_type::directory) continue;
-    folders.push_back(name);
+    if (name.starts_with('.')) continue;
+    is_run = is_run || name == "run.toml" || name == "simulation.json" || name == "verdict.json";
+    has_history = has_history || name == "history.jsonl";
+    if (name.ends_with(".html") || name.ends_with(".htm")) pages.push_back(name);
+    if (std::error_code ignored; entry->is_directory(ignored) && !entry->is_symlink(ignored)) folders.push_back(name);
   }
-  if (folder.size() == deepest) return;
+  if (is_run) found.runs.push_back(folder);
+  for (const std::string& name : pages) {
+    if (!is_run || name != "report.html") found.pages.push_back(with(folder, name));
+  }
+  // The folders of a run hold its nodes' files and its shrunk form.
+  if (is_run && has_history) return;
   for (const std::string& name : folders) look(with(folder, name), found);
+}
+
+json Runs::list_pages(std::vector<Parts> pages) {
+  const auto written = [this](const Parts& page) {
+    std::error_code ignored;
+    return fs::last_write_time(directory_ / join(page, "/"), ignored);
+  };
+  std::multimap<fs::file_time_type, Parts, std::greater<>> newest_first;
+  for (Parts& page : pages) {
+    const auto time = written(page);
+    newest_first.emplace(time, std::move(page));
+  }
+  std::map<std::string, Remembered> known;
+  json listed = json::array();
+  for (const auto& [time, page] : newest_first) {
+    const std::string path = join(page, "/");
+    Remembered& now = known[path] = std::move(known_pages_[path]);
+    if (const std::uint64_t stamp = stamp_of(directory_, page); stamp != now.stamp) {
+      now = {stamp, {}};
+      if (const auto top = page_top(directory_, page))
+        now.summary = {{"path", path}, {"tone", top->tone}, {"subject", top->subject}, {"headline", top->headline}};
+    }
+    if (!now.summary.is_null()) listed.push_back(now.summary);
+  }
+  known_pages_ = std::move(known);
+  return listed;
 }
 
 json Runs::progress_of(const Parts& run) const {
@@ -144,32 +174,39 @@ json Runs::summary_of(const Parts& run) const {
 }
 
 json Runs::list() {
-  std::vector<Parts> found;
+  Found found;
   look({}, found);
   // A folder is named by its time: the last ones are the newest, whatever the name above.
   const auto newer = [](const Parts& a, const Parts& b) {
     if (a.empty() || b.empty()) return a.size() > b.size();
     return a.back() != b.back() ? a.back() > b.back() : a < b;
   };
-  std::sort(found.begin(), found.end(), newer);
-  const std::size_t left_out = found.size() - std::min(found.size(), most_runs);
-  found.resize(found.size() - left_out);
+  std::ranges::sort(found.runs, newer);
+  std::size_t left_out = 0;
   std::map<std::string, Remembered> known;
   json runs = json::array();
-  for (const Parts& run : found) {
+  for (const Parts& run : found.runs) {
     const std::string path = join(run, "/");
     const std::uint64_t stamp =
         stamp_of(directory_, with(run, "verdict.json")) * 1'000'003 + stamp_of(directory_, with(run, "history.jsonl"));
     const auto before = known_.find(path);
     Remembered& now = known[path];
     now = before != known_.end() && before->second.stamp == stamp ? before->second : Remembered{stamp, summary_of(run)};
+    if (runs.size() >= most_runs && now.summary.at("verdict") == "valid") {
+      ++left_out;
+      continue;
+    }
     json entry = now.summary;
     entry["progress"] = progress_of(run);
     runs.push_back(std::move(entry));
   }
   known_ = std::move(known);
   const std::string name = fs::absolute(directory_).lexically_normal().string();
-  return {{"schema", 1}, {"dir", name}, {"left_out", left_out}, {"runs", std::move(runs)}};
+  return {{"schema", 1},
+          {"dir", name},
+          {"left_out", left_out},
+          {"runs", std::move(runs)},
+          {"pages", list_pages(std::move(found.pages))}};
 }
 
 json Runs::live() const {

@@ -10,6 +10,7 @@
 #include <cctype>
 
 #include "history/base/lower_case.hpp"
+#include "pages.hpp"
 #include "zip.hpp"
 
 namespace faultline::serve {
@@ -71,7 +72,7 @@ Answer Site::artefact(const std::vector<std::string>& parts) const {
   if (!file) return refused(404, "no such file of a run");
   Answer answer;
   answer.file = std::move(file);
-  if (parts.back() != "report.html") return answer;
+  if (parts.back() != "report.html" && !page_top(directory_, parts)) return answer;
   answer.content_type = "text/html; charset=utf-8";
   answer.policy =
       "default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; img-src data:; base-uri 'none'; "
@@ -133,8 +134,8 @@ std::string Site::live(Sent& sent) {
   std::string events;
   if (sent.looks++ % list_every == 0) {
     // What a run that goes on changes all the time is progress, not another list.
-    std::string names;
     const nlohmann::json list = runs_.list();
+    std::string names = text_of(list.at("pages"));
     for (const nlohmann::json& run : list.at("runs"))
       names += text_of({run.at("path"), run.at("headline"), run.at("utc"), run.at("progress").is_null()});
     if (names != sent.runs && sent.looks > 1) events += "event: runs\ndata: {}\n\n";

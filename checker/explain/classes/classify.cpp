@@ -14,8 +14,8 @@ std::string stale_read_sentence(const Facts& facts, const Fact& read, const Fact
 
 std::string inversion_sentence(const Facts& facts, const Fact& newer, const Fact& older) {
   return fmt::format("{}; {} {} read the older {}{} ({}).", capital(facts.saw(newer)),
-                     facts.apart(newer.returned, older.invoked, "later"), facts.who(older), shown(older.call.output),
-                     facts.from_node(older), facts.where(older));
+                     facts.apart(newer.returned, older.invoked, "later"), facts.who(older),
+                     facts.text(older.call.output), facts.from_node(older), facts.where(older));
 }
 
 namespace {

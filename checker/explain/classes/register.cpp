@@ -226,7 +226,8 @@ class Registers {
       const Value from = plain(cas->call.input.as_list()[0]);
       const Fact* against = nullptr;
       if (cas->call.failed ? !always(from, *cas, against) : !never(from, *cas, against)) continue;
-      const std::string what = facts_.key_name("the register"), value = shown(from), act = capital(facts_.act(*cas));
+      const std::string what = facts_.key_name("the register"), value = facts_.text(from),
+                        act = capital(facts_.act(*cas));
       if (cas->call.failed) {
         return make("cas-impossible", *cas, against,
                     fmt::format("{} failed, although {} was {} all the while it ran, {}.", act, what, value,
@@ -475,9 +476,9 @@ class Registers {
     const Producers made = ever(value);
     const bool may_have_been = value == initial_ || (!made.empty() && !before(observer, *made.front()));
     if (since_ != nullptr && may_have_been)
-      return fmt::format("{} had not been {} since {}", what, shown(value), facts_.act(*since_));
+      return fmt::format("{} had not been {} since {}", what, facts_.text(value), facts_.act(*since_));
     const bool comes_later = reachable(none).contains(value) || std::ranges::any_of(made, &Fact::certain);
-    return fmt::format("{} was {} {}", what, comes_later ? "not yet" : "never", shown(value));
+    return fmt::format("{} was {} {}", what, comes_later ? "not yet" : "never", facts_.text(value));
   }
 
   // What may have been in place by then: the initial value, what is written, and what a cas makes of any of these.

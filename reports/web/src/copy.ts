@@ -22,6 +22,7 @@ function relocated(command: string): string {
 }
 
 export function addCopyButtons(): void {
+  for (const step of document.querySelectorAll('.step-text bdi')) step.textContent = relocated(step.textContent ?? '');
   for (const command of document.querySelectorAll('.commands .cmd')) {
     if (command.firstChild) command.firstChild.textContent = relocated(command.textContent ?? '');
     const button = document.createElement('button');

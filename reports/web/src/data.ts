@@ -9,14 +9,16 @@ export interface Anomaly {
   core: number[]; context: number[]; prefix: [number, string][];
 }
 export interface Log { node: string; file: string; left_out: number; bytes_left_out: number; lines: [number, string][] }
-// label, kind, operations, longest prefix, engine, reason, keys
-export type KeyVerdict = [string, 0 | 1 | 2, number, number, string, string, number[]];
+// label, kind, operations, longest prefix, engine, reason, keys. A key of transactions has no verdict of its own (kind 3), and
+// lists the transactions that touch it instead of keys.
+export type KeyVerdict = [string, 0 | 1 | 2 | 3, number, number, string, string, number[]];
+export const OF_TRANSACTIONS = 3;
 
 export interface Header {
   schema: number; unit: number; timed: boolean; origin: number; last: number;
   total: number; carried: number; stride: number; lanes: number; lines: boolean;
   functions: string[]; observers: boolean[]; keys: string[]; nodes: string[]; errors: string[]; values: string[];
-  columns: string[];
+  columns: string[]; clients: Record<string, string>; transaction_keys: [string, number[]][];
   faults: Fault[]; verdicts: KeyVerdict[]; anomalies: Anomaly[];
   terms: [number, number, string][]; node_terms: [string, number, number, string][];
   offsets: [string, number, number][]; logs: Log[];
@@ -165,6 +167,8 @@ function readEvents(header: Header, columns: Map<string, Reader>, d: Data): void
   }
 }
 
+export function clientName(d: Data, process: number): string { return d.header.clients[process] ?? String(process); }
+
 // Lanes in order of their first process, so that p0 stands on top.
 function orderLanes(d: Data, lanes: number): void {
   const first = new Float64Array(lanes).fill(Infinity), many = new Uint8Array(lanes);
@@ -176,18 +180,18 @@ function orderLanes(d: Data, lanes: number): void {
   const order = Array.from(first.keys()).sort((a, b) => first[a]! - first[b]! || a - b);
   const rank = new Uint32Array(lanes);
   order.forEach((lane, place) => { rank[lane] = place; });
-  d.laneNames = order.map(lane => `${first[lane]}${many[lane] ? ' …' : ''}`);
+  d.laneNames = order.map(lane => `${clientName(d, first[lane]!)}${many[lane] ? ' …' : ''}`);
   for (let o = 0; o < d.count; ++o) d.lane[o] = rank[d.lane[o]!]!;
   d.byLane = indexLanes(d, null);
 }
 
-// All operations, or those of the chosen keys.
-export function indexLanes(d: Data, keys: Uint8Array | null): LaneIndex {
+// All operations, or those that are marked.
+export function indexLanes(d: Data, marked: Uint8Array | null): LaneIndex {
   const lanes = d.header.lanes, start = new Uint32Array(lanes + 1);
-  for (let o = 0; o < d.count; ++o) if (keys === null || keys[d.key[o]!] === 1) ++start[d.lane[o]! + 1]!;
+  for (let o = 0; o < d.count; ++o) if (marked === null || marked[o] === 1) ++start[d.lane[o]! + 1]!;
   for (let lane = 0; lane < lanes; ++lane) start[lane + 1]! += start[lane]!;
   const at = start.slice(), ops = new Uint32Array(start[lanes]!);
-  for (let o = 0; o < d.count; ++o) if (keys === null || keys[d.key[o]!] === 1) ops[at[d.lane[o]!]!++] = o;
+  for (let o = 0; o < d.count; ++o) if (marked === null || marked[o] === 1) ops[at[d.lane[o]!]!++] = o;
   return {start, ops};
 }
 
@@ -209,6 +213,7 @@ export function decode(bytes: Uint8Array): Data {
   const all = new Reader(bytes);
   const header = JSON.parse(new TextDecoder().decode(all.part().bytes)) as Header;
   if (header.schema !== 1) throw new Error(`the page's data has schema ${header.schema}`);
+  for (const [key, touching] of header.transaction_keys) header.verdicts.push([key, OF_TRANSACTIONS, touching.length, 0, '', '', touching]);
   const columns = new Map(header.columns.map(name => [name, all.part()]));
   const n = header.carried;
   const empty: Values = {tag: new Uint8Array(0), a: new Float64Array(0), b: null};

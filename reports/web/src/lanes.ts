@@ -148,7 +148,7 @@ export class Lanes {
     const context = this.image.getContext('2d')!;
     const image = context.createImageData(width, rows);
     const pixels = new Uint32Array(image.data.buffer);
-    const all = this.view.keys === null;
+    const all = this.view.marked === null;
     const colours = this.colours(theme, all ? 1 : 0.22);
     if (many > most_single) this.pyramid.paint(pixels, width, this.view.from, this.view.to, colours);
     else this.paintEach(pixels, width, colours, this.d.byLane);
@@ -309,8 +309,8 @@ export class Lanes {
       const image = context.createImageData(width, this.pyramid.rows);
       const pixels = new Uint32Array(image.data.buffer);
       const shown: [number, number] = [this.view.from, this.view.to];
-      this.pyramid.paint(pixels, width, 0, this.view.end, this.colours(theme, this.view.keys === null ? 0.8 : 0.25));
-      if (this.view.keys !== null) {
+      this.pyramid.paint(pixels, width, 0, this.view.end, this.colours(theme, this.view.marked === null ? 0.8 : 0.25));
+      if (this.view.marked !== null) {
         [this.view.from, this.view.to] = [0, this.view.end];
         this.paintEach(pixels, width, this.colours(theme, 1), this.view.chosen);
         [this.view.from, this.view.to] = shown;

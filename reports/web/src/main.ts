@@ -330,7 +330,12 @@ class Page {
 
 function showInHistory(page: Page, operation: number): void {
   if (getSelection()?.isCollapsed === false) return;  // The reader was selecting text.
-  page.shownView.select(operation);
+  const view = page.shownView, anomaly = page.d.header.anomalies[page.d.anomalyOf.get(operation) ?? -1];
+  if (!view.isChosen(operation)) view.choose(-1);
+  view.select(operation);
+  view.centre(operation, anomaly?.core ?? []);
+  // A hidden tab cannot take the focus.
+  addEventListener('hashchange', () => page.place.focus.focus({preventScroll: true}), {once: true});
   location.hash = 'history';
 }
 

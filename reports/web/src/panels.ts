@@ -1,7 +1,7 @@
 // The panels around the canvas: keys, what is pinned, the operations in sight as a table, the nodes' logs.
 import htm from 'htm';
 import {h, render, VNode} from 'preact';
-import {Data, firstBeginning, firstInLane, SHOWN_CORE, UNPLACEABLE} from './data';
+import {clientName, Data, firstBeginning, firstInLane, SHOWN_CORE, UNPLACEABLE} from './data';
 import {View} from './view';
 import {counted, details, glyphs, grouped, keyName, moment, operationText, outcomes, span} from './words';
 
@@ -10,8 +10,8 @@ export const html = htm.bind(h) as (strings: TemplateStringsArray, ...values: un
 const most_keys = 300;
 const most_rows = 100;
 const most_log_lines = 200;
-const verdictWords = ['✓ valid', '? unknown', '✗ invalid'];
-const verdictClasses = ['word valid', 'word undecided', 'word invalid'];
+const verdictWords = ['✓ valid', '? unknown', '✗ invalid', ''];
+const verdictClasses = ['word valid', 'word undecided', 'word invalid', ''];
 
 export class KeyPanel {
   private wanted = '';
@@ -19,12 +19,15 @@ export class KeyPanel {
 
   draw(): void {
     const all = this.d.header.verdicts.map((verdict, i) => ({verdict, i}));
-    const found = all.filter(({verdict}) => verdict[0].toLowerCase().includes(this.wanted));
+    const wanted = this.wanted.toLowerCase();
+    const closeness = (name: string) => name === this.wanted ? 2 : name.toLowerCase() === wanted ? 1 : 0;
+    const found = all.filter(({verdict}) => verdict[0].toLowerCase().includes(wanted))
+      .sort((a, b) => closeness(b.verdict[0]) - closeness(a.verdict[0]));
     const choose = (i: number) => () => this.view.choose(this.view.verdict === i ? -1 : i);
     render(html`
       <label class="search"><span>Keys, failed first</span>
         <input type="search" id="key-search" placeholder="search (/)" autocomplete="off" spellcheck="false" value=${this.wanted}
-          onInput=${(e: Event) => { this.wanted = (e.target as HTMLInputElement).value.toLowerCase(); this.draw(); }}
+          onInput=${(e: Event) => { this.wanted = (e.target as HTMLInputElement).value; this.draw(); }}
           onKeyDown=${(e: KeyboardEvent) => { if (e.key === 'Enter' && found[0]) this.view.choose(found[0].i); }} /></label>
       <ul class="keys" aria-label="Keys">
         ${this.wanted === '' && html`<li key="all"><button type="button" aria-pressed=${String(this.view.verdict < 0)} onClick=${choose(-1)}>
@@ -95,7 +98,7 @@ export class WindowTable {
       <thead><tr>${['operation', 'key', 'client', 'outcome', 'began', 'took'].map(name => html`<th scope="col" key=${name}>${name}</th>`)}</tr></thead>
       <tbody>${list.map(o => html`<tr key=${o} data-position=${o} class=${d.mark[o]! >= SHOWN_CORE ? 'stuck' : ''}>
         <td><button type="button" class="link op-text" onClick=${() => this.view.pin(o)}><bdi>${operationText(d, o)}</bdi></button></td>
-        <td><bdi>${keyName(d, o)}</bdi></td><td>${d.process[o]}</td>
+        <td><bdi>${keyName(d, o)}</bdi></td><td><bdi>${clientName(d, d.process[o]!)}</bdi></td>
         <td>${glyphs[d.outcome[o]!]} ${outcomes[d.outcome[o]!]}${d.mark[o] === UNPLACEABLE ? ' ✗ cannot be linearized' : ''}</td>
         <td>${moment(d, d.begin[o]!)}</td><td>${d.outcome[o]! < 3 ? span(d, d.end[o]! - d.begin[o]!) : ''}</td></tr>`)}</tbody></table></div>
       <p class="soft">${more > 0 ? `${grouped(more)} more in this window: zoom in` : `${counted(list.length, 'operation')} in this window`}</p>`,

@@ -1,30 +1,18 @@
-// The longest legal prefix, stepped: timeline and table of the static half together, one operation at a time.
+// The keys of a counterexample: its operations can be chosen, and its legal prefix stepped through in the picture and the table together.
 
 export interface Stepper {
   readonly name: string;
   step: number;           // 0: nothing has happened; last: the whole prefix
   readonly last: number;
   go(step: number): void;
-  move(by: number): void;      // prefix
-  choose(by: number): void;    // operation
+  move(by: number): void;
 }
 
 const steppers: Stepper[] = [];
 export function main(): Stepper | null { return steppers[0] ?? null; }
 
-export function enhance(evidence: HTMLElement, name: string, changed: () => void, link: ((o: number) => void) | null): Stepper | null {
-  const rows = [...evidence.querySelectorAll<HTMLTableRowElement>('tr[data-step]')];
-  const shapes = [...evidence.querySelectorAll<SVGGElement>('g[data-op]')];
-  if (rows.length === 0 || shapes.length === 0) return null;
+function addStepper(rows: HTMLElement[], shapes: SVGGElement[], said: HTMLElement, name: string, changed: () => void): Stepper {
   const states = rows.map(row => row.querySelector('.state')?.textContent ?? '');
-  const said = document.createElement('p');
-  said.className = 'said';
-  said.setAttribute('role', 'status');
-  const section = rows[0]!.closest('section')!;
-  const figure = evidence.querySelector('figure')!;
-  const order = [...new Set(shapes.map(shape => shape.dataset['op']!))];
-  let chosen = '';
-
   const stepper: Stepper = {
     name, step: rows.length, last: rows.length,
     go(step) {
@@ -48,20 +36,7 @@ export function enhance(evidence: HTMLElement, name: string, changed: () => void
       changed();
     },
     move(by) { stepper.go(stepper.step + by); },
-    choose(by) {
-      const at = order.indexOf(chosen);
-      highlight(order[at < 0 ? (by > 0 ? 0 : order.length - 1) : Math.min(order.length - 1, Math.max(0, at + by))]!);
-    },
   };
-
-  function highlight(op: string): void {
-    chosen = op;
-    for (const element of [...shapes, ...evidence.querySelectorAll<HTMLElement>('tr[data-op]')]) {
-      element.classList.toggle('chosen', element.dataset['op'] === op);
-    }
-    const title = shapes.find(shape => shape.dataset['op'] === op)?.querySelector('title')?.textContent;
-    if (title) said.textContent = title;
-  }
 
   const bar = document.createElement('div');
   bar.className = 'stepper';
@@ -78,27 +53,54 @@ export function enhance(evidence: HTMLElement, name: string, changed: () => void
   button('›', 'one step forward', () => stepper.move(1));
   button('»', 'to the end of the prefix', () => stepper.go(stepper.last));
   bar.append(said);
-  section.querySelector('h2,h3')!.after(bar);
+  rows[0]!.closest('section')!.querySelector('h2,h3')!.after(bar);
   said.textContent = 'Step through it with ← and →';
+  steppers.push(stepper);
+  return stepper;
+}
 
-  for (const element of [...shapes, ...evidence.querySelectorAll<HTMLElement>('tr[data-op]')]) {
+export function enhance(evidence: HTMLElement, name: string, changed: () => void, link: ((o: number) => void) | null): void {
+  const rows = [...evidence.querySelectorAll<HTMLTableRowElement>('tr[data-step]')];
+  const shapes = [...evidence.querySelectorAll<SVGGElement>('g[data-op]')];
+  if (shapes.length === 0) return;
+  const figure = evidence.querySelector('figure')!;
+  const said = document.createElement('p');
+  said.className = rows.length > 0 ? 'said' : 'visually-hidden';
+  said.setAttribute('role', 'status');
+  const stepper = rows.length > 0 ? addStepper(rows, shapes, said, name, changed) : null;
+  if (!stepper) figure.after(said);
+
+  const operations = [...shapes, ...evidence.querySelectorAll<HTMLElement>('tr[data-op]')];
+  const order = [...new Set(shapes.map(shape => shape.dataset['op']!))];
+  let chosen = '';
+  function highlight(op: string): void {
+    chosen = op;
+    for (const element of operations) element.classList.toggle('chosen', element.dataset['op'] === op);
+    const title = shapes.find(shape => shape.dataset['op'] === op)?.querySelector('title')?.textContent;
+    if (title) said.textContent = title;
+  }
+  function choose(by: number): void {
+    const at = order.indexOf(chosen);
+    highlight(order[at < 0 ? (by > 0 ? 0 : order.length - 1) : Math.min(order.length - 1, Math.max(0, at + by))]!);
+  }
+  for (const element of operations) {
     element.addEventListener('pointerenter', () => highlight(element.dataset['op']!));
     if (link) element.addEventListener('click', () => link(Number(element.dataset['op'])));
   }
-  for (const [place, label] of [[figure, 'Timeline: the arrow keys step through the prefix, j and k choose an operation'],
-    [section.querySelector<HTMLElement>('.table')!, 'Longest legal prefix: the arrow keys step through it']] as const) {
+
+  const keys: Record<string, () => void> = {j: () => choose(1), k: () => choose(-1), Enter: () => { if (link && chosen) link(Number(chosen)); },
+    ...stepper && {ArrowLeft: () => stepper.move(-1), ArrowRight: () => stepper.move(1), Home: () => stepper.go(0), End: () => stepper.go(stepper.last)}};
+  const listen = (place: HTMLElement, label: string): void => {
     place.tabIndex = 0;
     place.setAttribute('role', 'group');
     place.setAttribute('aria-label', label);
     place.addEventListener('keydown', event => {
-      if (event.ctrlKey || event.metaKey || event.altKey) return;
-      const act = {ArrowLeft: () => stepper.move(-1), ArrowRight: () => stepper.move(1), Home: () => stepper.go(0), End: () => stepper.go(stepper.last),
-        j: () => stepper.choose(1), k: () => stepper.choose(-1), Enter: () => { if (link && chosen) link(Number(chosen)); }}[event.key];
-      if (!act) return;
+      const act = keys[event.key];
+      if (!act || event.ctrlKey || event.metaKey || event.altKey) return;
       event.preventDefault();
       act();
     });
-  }
-  steppers.push(stepper);
-  return stepper;
+  };
+  listen(figure, `Timeline: ${stepper ? 'the arrow keys step through the prefix, ' : ''}j and k choose an operation`);
+  if (stepper) listen(rows[0]!.closest('section')!.querySelector<HTMLElement>('.table')!, 'Legal prefix: the arrow keys step through it');
 }

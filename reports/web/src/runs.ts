@@ -16,12 +16,14 @@ interface Run {
   target: string | null; workload: string | null; model: string | null; nemesis: string[] | null; faults: Fault[]; seed: string | null;
   operations: number | null; seconds: number | null; files: string[]; progress: Progress | null; classes: string[]; sentences: string;
 }
-interface List { schema: number; dir: string; left_out: number; runs: Run[] }
+interface Page { path: string; tone: Tone; subject: string; headline: string }
+interface List { schema: number; dir: string; left_out: number; runs: Run[]; pages: Page[] }
 type Json = null | boolean | number | string | Json[] | { [name: string]: Json };
 interface Whole { run: Run; verdict: { [name: string]: Json }; report: { [name: string]: Json } }
 
 const most_rows = 500;
 const most_trend = 120;
+const most_pages = 10;
 
 type Tone = 'good' | 'bad' | 'unknown' | 'broken' | 'going';
 const glyphs: Record<Tone, string> = {good: '✓', bad: '✗', unknown: '?', broken: '!', going: '…'};
@@ -45,8 +47,8 @@ function isJudged(run: Run): boolean { return run.verdict !== null && run.ending
 function faultsOf(run: Run): string[] { return run.nemesis ?? run.faults.map(f => f.kind); }
 
 // Where a file of a run is; every part of the path is one that the site gave us.
-function place(run: string, file: string): string {
-  return '/runs/' + [...run.split('/').filter(part => part !== ''), file].map(encodeURIComponent).join('/');
+function place(run: string, file = ''): string {
+  return '/runs/' + [...run.split('/'), file].filter(part => part !== '').map(encodeURIComponent).join('/');
 }
 
 const columns: { name: string; title: string; of: (run: Run) => string | number; numeric?: boolean }[] = [
@@ -178,6 +180,20 @@ function going(): VNode | null {
     </div>`)}</section>`;
 }
 
+// The pages of nights, hunts, suites and checked histories. Old ones are folded, unless they have failed.
+function pages(): VNode | null {
+  const all = state.list?.pages ?? [];
+  if (all.length === 0) return null;
+  const isShown = (page: Page, i: number) => i < most_pages || page.tone !== 'good';
+  const list = (some: Page[]) => html`<ul class="pages">${some.map(page => html`<li key=${page.path}>
+    <a class=${'tone ' + page.tone} href=${place(page.path)}><bdi>${page.headline}</bdi></a>
+    <span><bdi>${page.subject}</bdi></span><span class="soft"><bdi>${page.path}</bdi></span></li>`)}</ul>`;
+  const folded = all.filter((page, i) => !isShown(page, i));
+  return html`<section aria-labelledby="pages"><h2 id="pages">Results <span class="more">· of nights, hunts, suites and checked histories, newest first</span></h2>
+    ${list(all.filter(isShown))}
+    ${folded.length > 0 && html`<details><summary>${grouped(folded.length)} more that passed</summary>${list(folded)}</details>`}</section>`;
+}
+
 function sortBy(name: string): void {
   state.down = state.sort === name ? !state.down : ['started', 'operations', 'duration'].includes(name);
   state.sort = name;
@@ -290,8 +306,8 @@ function draw(): void {
   const dir = document.getElementById('dir');
   if (dir) dir.textContent = state.list ? state.list.dir : '';
   render(html`${state.problem ? html`<p class="problem" role="alert">${state.problem}</p>` : ''}
-    ${going()}${controls()}${trend(runs.filter(isJudged))}${comparison()}${table(runs.filter(isJudged))}${unjudged(runs.filter(run => !isJudged(run)))}
-    ${state.list && state.list.left_out > 0 ? html`<p class="soft">${grouped(state.list.left_out)} older runs are left out.</p>` : ''}`, root);
+    ${going()}${pages()}${controls()}${trend(runs.filter(isJudged))}${comparison()}${table(runs.filter(isJudged))}${unjudged(runs.filter(run => !isJudged(run)))}
+    ${state.list && state.list.left_out > 0 ? html`<p class="soft">${grouped(state.list.left_out)} older valid runs are left out.</p>` : ''}`, root);
   document.documentElement.dataset['drawn'] = String(runs.length);
 }
 

@@ -1,5 +1,5 @@
 // What is shown: a window of the shared time axis, the key chosen, what is hovered and pinned. Everything on the page follows it.
-import {Data, indexLanes, LaneIndex} from './data';
+import {Data, indexLanes, KeyVerdict, LaneIndex, OF_TRANSACTIONS} from './data';
 
 export type Change = 'window' | 'key' | 'pins' | 'hover' | 'theme';
 
@@ -9,7 +9,7 @@ export class View {
   from: number;
   to: number;
   verdict = -1;                 // index into header.verdicts; -1: all keys
-  keys: Uint8Array | null = null;  // per key id, whether it is chosen
+  marked: Uint8Array | null = null;  // per operation, whether it is of the chosen key
   chosen: LaneIndex;            // the operations of those keys
   pins: number[] = [];
   hover = -1;                   // operation
@@ -66,6 +66,13 @@ export class View {
     const width = Math.max(this.to - this.from, Math.min(this.end, (end - begin) * 3));
     this.show(begin - width / 2, begin + width / 2);
   }
+  // Puts an operation in the middle, at a scale at which the others stay in sight.
+  centre(o: number, others: number[]): void {
+    const middleOf = (one: number) => (this.data.begin[one]! + (this.data.outcome[one]! < 2 ? this.data.end[one]! : this.data.begin[one]!)) / 2;
+    const middle = middleOf(o), distances = [o, ...others].flatMap(one => [this.data.begin[one]!, middleOf(one)]).map(tick => Math.abs(tick - middle));
+    const reach = Math.min(Math.max(...distances) * 1.5, Math.max(middle - this.data.begin[o]!, Math.min(middle, this.end - middle)));
+    this.show(middle - reach, middle + reach);
+  }
   // The operations of an anomaly, with some air.
   showOperations(operations: number[]): void {
     const begins = operations.map(o => this.data.begin[o]!), ends = operations.map(o => this.data.outcome[o]! < 2 ? this.data.end[o]! : this.data.begin[o]!);
@@ -77,15 +84,17 @@ export class View {
   choose(verdict: number): void {
     const chosen = this.data.header.verdicts[verdict];
     this.verdict = chosen ? verdict : -1;
-    this.keys = null;
-    if (chosen && this.data.header.verdicts.length > 1) {
-      this.keys = new Uint8Array(this.data.header.keys.length);
-      for (const id of chosen[6]) this.keys[id] = 1;
-    }
-    this.chosen = this.keys === null ? this.data.byLane : indexLanes(this.data, this.keys);
+    this.marked = chosen && this.data.header.verdicts.length > 1 ? this.operationsOf(chosen) : null;
+    this.chosen = this.marked === null ? this.data.byLane : indexLanes(this.data, this.marked);
     this.tell('key');
   }
-  isChosen(o: number): boolean { return this.keys === null || this.keys[this.data.key[o]!] === 1; }
+  private operationsOf(verdict: KeyVerdict): Uint8Array {
+    const isOfTransactions = verdict[1] === OF_TRANSACTIONS;
+    const listed = new Uint8Array(isOfTransactions ? this.data.count : this.data.header.keys.length);
+    for (const i of verdict[6]) listed[i] = 1;
+    return isOfTransactions ? listed : new Uint8Array(this.data.count).map((_, o) => listed[this.data.key[o]!]!);
+  }
+  isChosen(o: number): boolean { return this.marked === null || this.marked[o] === 1; }
 
   pin(o: number): void {
     if (o < 0 || o >= this.data.count) return;

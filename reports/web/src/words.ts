@@ -1,5 +1,5 @@
 // How amounts and operations are spelled: the same words as the static half (reports/words.cpp).
-import {CONTEXT, Data, FAIL, INFO, INTEGER, LEFT_OUT, NOTHING, OK, OPEN, PAIR, SAME, TEXT, UNPLACEABLE, Values} from './data';
+import {clientName, CONTEXT, Data, FAIL, INFO, INTEGER, LEFT_OUT, NOTHING, OK, OPEN, PAIR, SAME, TEXT, UNPLACEABLE, Values} from './data';
 
 const units: [number, string][] = [[1, 'ns'], [1e3, 'us'], [1e6, 'ms'], [1e9, 's'], [60e9, 'm'], [3600e9, 'h']];
 
@@ -65,7 +65,7 @@ export function details(d: Data, o: number): Detail[] {
   const list: Detail[] = [{name: 'operation', value: operationText(d, o)}];
   const add = (name: string, value: string | undefined) => { if (value) list.push({name, value}); };
   add('key', keyName(d, o));
-  add('client', `${d.process[o]}`);
+  add('client', clientName(d, d.process[o]!));
   add('node', d.node[o] ? d.header.nodes[d.node[o]! - 1] : '');
   add('outcome', `${glyphs[d.outcome[o]!]} ${outcomes[d.outcome[o]!]}`);
   add('error', d.error[o] ? d.header.errors[d.error[o]! - 1] : '');
@@ -80,7 +80,7 @@ export function details(d: Data, o: number): Detail[] {
   if (place >= 0) {
     add('in the counterexample, before', place > 0 ? anomaly.prefix[place - 1]![1] : 'initial');
     add('in the counterexample, after', anomaly.prefix[place]![1]);
-    add('role', `step ${place + 1} of the longest legal prefix`);
+    add('role', `step ${place + 1} of the legal prefix`);
   } else if (d.mark[o] === UNPLACEABLE) {
     add('in the counterexample, before', anomaly.prefix.length > 0 ? anomaly.prefix[anomaly.prefix.length - 1]![1] : 'initial');
     add('role', 'cannot be linearized');

@@ -96,6 +96,7 @@ void HuntState::amend(CampaignReport& report, const std::string& directory) cons
   reports::SuiteReport results = suite_results(suite, "");
   results.findings = report.findings;
   if (!suite.empty()) report.properties.push_back(reports::suite_property(results));
+  report.applying_tests = results.applying();
   name_tests_of(report.findings, suite, results);
   report.seconds = seconds;
   for (CampaignFinding& shown : report.findings) {

@@ -111,11 +111,13 @@ std::string why_unexplained(const FoundProblem& problem) {
                          settings_text(one.rare_snapshots));
     case fitting: break;
   }
-  const std::string opening = "No test explains it: it came during " + one.name();
-  if (one.blame == Blame::suspected) return opening + ", and the suite ended before it had been examined.";
+  if (one.blame == Blame::suspected)
+    return fmt::format("Found by {}; the suite ended before its control was run.", one.name());
   if (one.controls > 0 && one.clean_controls == 0)
-    return opening + ", which could not be played without the step that tests the rule, for comparison.";
-  return opening + ", but did not recur reliably when that was played alone.";
+    return fmt::format("Found by {}; its control, without the step that tests the rule, could not be played.",
+                       one.name());
+  return fmt::format("No test explains it: it came during {}, but did not recur reliably when that was played alone.",
+                     one.name());
 }
 
 reports::SuiteProblem reported_problem(const FoundProblem& problem, const std::string& command) {
