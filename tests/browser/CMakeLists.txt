@@ -32,3 +32,7 @@ add_test(NAME browser.broken_rules COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/rules_te
          "$<TARGET_FILE:reports_rules_test>" "${web}" "${CMAKE_BINARY_DIR}/browser-rules")
 set_tests_properties(browser.broken_rules PROPERTIES FIXTURES_REQUIRED node_modules SKIP_RETURN_CODE ${skipped}
                      TIMEOUT 300 PROCESSORS 2)
+
+add_test(NAME browser.one_story COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/story_test.sh" "$<TARGET_FILE:faultline>" "${web}"
+                                        "${CMAKE_BINARY_DIR}/browser-story")
+set_tests_properties(browser.one_story PROPERTIES FIXTURES_REQUIRED node_modules SKIP_RETURN_CODE ${skipped} TIMEOUT 300 PROCESSORS 2)

@@ -175,6 +175,49 @@ TEST_F(Account, AnOutageIsBlamedOnTheFaultThatHitTheLeaderAndOneAfterARestartOnT
                        "No write succeeded for 1 s after n1 was restarted."}));
 }
 
+TEST_F(Account, AnOutageThatFollowsAHealingIsNotBlamedOnASkewAndCountsAsRecovery) {
+  sample(0, "n1", "leader", 1);
+  fault("pause", "n3", 500, 3000);
+  fault("clock", "n1", 1000, 2000);
+  serve(0, 4300);
+  refuse(4300, 6000);
+  serve(6000, 7000);
+  EXPECT_EQ(sentences(), Sentences{"No write succeeded for 1.7 s after n3 was resumed."});
+  EXPECT_EQ(account().recoveries.at(0).took, milliseconds(3002));
+}
+
+TEST_F(Account, AnOutageThatNoFaultPrecedesIsBlamedOnAnElectionOrOnNothing) {
+  sample(0, "n1", "leader", 1);
+  fault("clock", "n1", 100, 9000);
+  serve(0, 4000);
+  refuse(4000, 6000);
+  serve(6000, 7000);
+  EXPECT_EQ(sentences(), Sentences{"No write succeeded for 2 s."});
+  sample(6100, "n2", "leader", 2);
+  EXPECT_EQ(sentences(),
+            Sentences{"No write succeeded for 2 s after an election began, and the clock of n1 was skewed."});
+}
+
+TEST_F(Account, AFaultThatBeginsDuringAnOutageIsNotNamed) {
+  fault("pause", "n1", 1000, 5000);
+  fault("kill", "n3", 1500, 3000);
+  serve(0, 1000);
+  refuse(1000, 3200);
+  serve(3200, 6000);
+  EXPECT_EQ(sentences(), Sentences{"No write succeeded for 2.2 s after n1 was paused."});
+}
+
+TEST_F(Account, WritesAreOutAsLongAsAllClientsHangInReads) {
+  serve(0, 1000);
+  for (int ms = 5; ms < 1000; ms += 10) request(9, ms, ms + 2, EventType::ok, "read");
+  for (const Process client : {0, 1, 2}) request(client, 1000 + static_cast<int>(client), 3000, EventType::ok, "read");
+  serve(3010, 4000);
+  const RunAccount whole = account();
+  const Outage* outage = whole.write_outage_during(at(2000), Duration());
+  ASSERT_NE(outage, nullptr);
+  EXPECT_EQ(outage->length(), "2.01 s");
+}
+
 TEST_F(Account, AFailoverEndsWithTheFirstWriteOfTheNewTermHoweverEarlyThatWasSent) {
   sample(0, "n1", "leader", 1);
   serve(0, 1000);

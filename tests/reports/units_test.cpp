@@ -360,8 +360,8 @@ TEST(Outages, OneThatBeganBeforeAFaultIsNotSaidToFollowIt) {
     return run_account(h).outages.at(0).sentence();
   };
   EXPECT_EQ(told(20), "No write succeeded for 3 s after n1 was killed.");
-  EXPECT_EQ(told(1000), "No write succeeded for 3 s; meanwhile n1 was killed.");
-  EXPECT_EQ(told(200), "No write succeeded for 3 s; meanwhile n1 was killed.");
+  EXPECT_EQ(told(1000), "No write succeeded for 3 s.");
+  EXPECT_EQ(told(200), "No write succeeded for 3 s.");
 }
 
 // Writes that take a millisecond: 100 succeed, 10 ms apart; `failures` fail, `apart` ms apart; one succeeds at `last_ms`.

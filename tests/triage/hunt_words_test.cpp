@@ -55,6 +55,13 @@ TEST(MovedPages, CommandsForCiNameTheCampaignFromTheWorkingDirectory) {
   EXPECT_EQ(command_for("/far away"), "faultline replay '/far away/findings/1'");
 }
 
+TEST(MovedPages, SoDoesTheCommandOfAShrunkRun) {
+  const std::string folder = std::filesystem::current_path() / "night";
+  const CampaignReport report{.findings = {{.story = "faultline run " + folder + "/shrunk/run.toml"}},
+                              .folder = folder};
+  EXPECT_EQ(with_relative_commands(report).findings.front().story, "faultline run night/shrunk/run.toml");
+}
+
 TEST(HuntActivity, NamesOnlyTheMainPartOfAnEpisode) {
   const auto told = [](std::string_view parts) { return composed::episode_headline(parse_episode(parts).value()); };
   EXPECT_EQ(told("walk=kill:leader+settle+restart-all"), "random steps");

@@ -120,11 +120,13 @@ TEST(SuiteScripts, ARestartIsNotTheDecisiveFactOfAPowerLoss) {
     cluster.kill_report = Value::map({{counter, 1}});
     return result_of_test(cluster, {.test = test, .variant = "leader"}).detail;
   };
-  EXPECT_EQ(detail_of("torn-write", "rolled_back_pages"), "it was not seen that a power loss tore a write");
+  EXPECT_EQ(detail_of("torn-write", "rolled_back_pages"),
+            "it was not seen that a node read a file that a power loss had torn");
+  EXPECT_EQ(detail_of("torn-write", "torn_files"),
+            "the power losses tore only files that n1 did not read when it started");
   EXPECT_EQ(detail_of("synced-write", "killed"), "it was not seen that the node lost power while it stored a write");
   // With the fact, the only objection is that this cluster ignores the gate.
-  for (const std::string& detail : {detail_of("torn-write", "torn_files"), detail_of("synced-write", "held_syncs")})
-    EXPECT_TRUE(detail.starts_with("a write reached n1 past the gate")) << detail;
+  EXPECT_TRUE(detail_of("synced-write", "held_syncs").starts_with("a write reached n1 past the gate"));
 }
 
 TEST(SuiteScripts, ATransferThatChangesNoLeaderMissesItsTests) {

@@ -149,6 +149,28 @@ TEST(NightPage, ItOpensWithTheNewFindingAndShowsEachOverTheLastNights) {
   EXPECT_TRUE(says(text_of(page, "known-0ld"), "filed"));
 }
 
+TEST(NightPage, ItSaysWhetherTheNightBeforeCouldHaveSeenTheFinding) {
+  Night night;
+  EXPECT_TRUE(says(text_of(night.page(), "contradiction"), "It was not seen the night before"));
+  night.extras.trends.front().nights.at(12) = FindingTrend::Night::not_tested;
+  EXPECT_TRUE(says(text_of(night.page(), "contradiction"), "It was not tested the night before."));
+}
+
+TEST(NightPage, OnlyACheckThatANewFindingBreaksIsRed) {
+  Night night;
+  EXPECT_TRUE(says(night.page(), R"(<li class="bad"><b>✗</b><span>Not true)"));
+  night.report.findings.pop_back();
+  EXPECT_FALSE(says(night.page(), R"(<li class="bad"><b>✗</b><span>)"));
+  EXPECT_TRUE(says(night.page(), R"(<li class="unknown"><b>✗</b><span>Known to fail)"));
+}
+
+TEST(NightPage, ItCountsOnlyTheTestsThatApply) {
+  Night night;
+  night.report.test_marks = {{"failover", "passed"}, {"learner", "untested"}, {"restart", "untested"}};
+  night.report.applying_tests = 2;
+  EXPECT_TRUE(says(text_of(night.page(), "summary"), "Tests of the Raft suite 1 of 2"));
+}
+
 TEST(NightPage, ACommandIsRelativeToTheResultUnlessItNeedsTheCheckout) {
   Night night;
   EXPECT_TRUE(says(night.page(), ">faultline replay findings/260ba686 --confirm<"));

@@ -2,6 +2,8 @@
 #include "adapters/features/serve/site.hpp"
 
 #include <fmt/format.h>
+#include <faultline/campaign_report.hpp>
+
 #include <gtest/gtest.h>
 
 #include <sys/stat.h>
@@ -64,6 +66,23 @@ TEST_F(SiteTest, ListsRunsNewestFirstWithWhatTheirVerdictsSay) {
   EXPECT_EQ(runs[1]["seconds"], 2.5);
   EXPECT_EQ(runs[1]["nemesis"][0], "kill");
   EXPECT_EQ(runs[1]["reason"], "<b>stale</b>");
+}
+
+TEST_F(SiteTest, ListsANightWithItsOwnVerdictAndItsRunsAtAnyDepth) {
+  CampaignReport night{.name = "a <night> & its 'name'", .cells = {{.runs = 1, .violated = 1}}};
+  night.findings = {{.id = "260ba686", .anomaly = "stale-read"}};
+  write(root / "nightly/1/index.html", render_campaign_html(night));
+  write(root / "nightly/1/notes.html", "<!DOCTYPE html>\n<script>alert(1)</script>");
+  write(root / "nightly/1/runs/00001/1/register/20261121T120000Z/verdict.json", R"({"verdict":"invalid"})");
+  const auto listed = list();
+  EXPECT_EQ(listed["runs"][0]["path"], "nightly/1/runs/00001/1/register/20261121T120000Z");
+  ASSERT_EQ(listed["pages"].size(), 1U);
+  EXPECT_EQ(listed["pages"][0]["tone"], "bad");
+  EXPECT_EQ(listed["pages"][0]["headline"], "✗ 1 finding");
+  EXPECT_TRUE(listed["pages"][0]["subject"].get<std::string>().starts_with(night.name + " · ")) << listed["pages"];
+  EXPECT_EQ(get("/runs/nightly/1/index.html").content_type, "text/html; charset=utf-8");
+  EXPECT_TRUE(get("/runs/nightly/1/index.html").policy.contains("sandbox allow-scripts"));
+  EXPECT_EQ(get("/runs/nightly/1/notes.html").content_type, "text/plain; charset=utf-8");
 }
 
 TEST_F(SiteTest, ReadsWhatHasChangedAndNothingElseAgain) {

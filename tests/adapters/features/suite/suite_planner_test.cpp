@@ -404,8 +404,8 @@ TEST(Suite, APassWithOneSettingDoesNotHideAMissWithAnotherInAnyFormat) {
       {.test = "torn-write", .variant = "plain", .settings = {{"parameters.batch", "2"}}, .passes = 1},
       {.test = "torn-write", .variant = "plain", .settings = {{"parameters.batch", "8"}}, .misses = 2}};
   const reports::SuiteReport report = suite_results(cases, "");
-  EXPECT_EQ(report.counts_text(), "1 passed (1 in part)");
-  EXPECT_NE(render_suite_terminal(report, {}).find("1 test passed (1 in part)"), std::string::npos);
+  EXPECT_EQ(report.counts_text(), "1 passed (1 not played in full)");
+  EXPECT_NE(render_suite_terminal(report, {}).find("1 test passed (1 not played in full)"), std::string::npos);
   for (const std::string& text : {render_suite_terminal(report, {.verbose = true}), render_suite_json(report),
                                   render_suite_junit(report), render_suite_html(report)})
     EXPECT_NE(text.find("not tested with --set batch=8"), std::string::npos);

@@ -1,1 +1,1 @@
-faultline_tests(raft_sim DEPENDS raft_sim TIMEOUT 600)
+faultline_tests(raft_sim DEPENDS raft_sim reports TIMEOUT 600)

@@ -38,6 +38,7 @@ class Story {
       told_ = anomaly.sentence + "\n" + truth_about(anomaly);
       compare_culprit(anomaly);
       compare_sources(anomaly);
+      compare_prefix(anomaly);
     }
     const ReportInput input{.history = &history(), .verdict = result_.verdict};
     for (const Finding& finding : reports::findings(input)) compare_node(finding);
@@ -53,6 +54,14 @@ class Story {
   void claim(const std::string& kind, bool is_true) {
     ++counts_[kind];
     if (!is_true && ++lies_[kind] <= 3) ADD_FAILURE() << "seed " << seed_ << ": " << kind << ": " << told_;
+  }
+
+  void compare_prefix(const Anomaly& anomaly) {
+    if (!anomaly.is_culprit_certain || anomaly.prefix.empty() || history().operation(anomaly.culprit).f != "read")
+      return;
+    claim("the table is stuck at the read that the sentence blames",
+          !std::ranges::contains(anomaly.prefix, anomaly.culprit, &PrefixStep::operation) &&
+              std::ranges::contains(anomaly.candidates, anomaly.culprit, &Candidate::operation));
   }
 
   [[nodiscard]] const History& history() const { return result_.history; }
@@ -170,7 +179,7 @@ void compare_stories(std::uint64_t seeds) {
   Counts counts, lies;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) Story(seed, counts, lies).compare();
   for (const auto& [kind, count] : counts) fmt::print("{:>7} compared, {} false: {}\n", count, lies[kind], kind);
-  EXPECT_EQ(counts.size(), 12U) << "some kind of claim was never made";
+  EXPECT_EQ(counts.size(), 13U) << "some kind of claim was never made";
 }
 
 TEST(Stories, AgreeWithTheSimulator) { compare_stories(200); }

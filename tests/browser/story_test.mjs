@@ -1,0 +1,128 @@
+// story_test.mjs FAULTLINE OUT: the parts of a page agree with each other, and its search and keys lead to the right place.
+import assert from 'node:assert/strict';
+import {spawn, spawnSync} from 'node:child_process';
+import {mkdirSync, writeFileSync} from 'node:fs';
+import {dirname, join} from 'node:path';
+import {createInterface} from 'node:readline';
+import {test} from 'node:test';
+import {launch, open} from './chromium.mjs';
+
+const [faultline, out] = process.argv.slice(2);
+const browser = await launch();
+
+// Each operation is [from, to, process, f, argument, result, other fields of its completion], with times in milliseconds.
+function pageOf(name, operations, key = () => undefined) {
+  const events = operations.flatMap(([from, to, process, f, value, result, more], i) => [
+    {time: from * 1e6, type: 'invoke', process, f, key: key(i), value},
+    {time: to * 1e6, type: 'ok', process, f, key: key(i), value: result ?? value, ...more}]).sort((a, b) => a.time - b.time);
+  const history = join(out, `${name}.jsonl`), page = join(out, `${name}.html`);
+  mkdirSync(dirname(history), {recursive: true});
+  writeFileSync(history, events.map(event => JSON.stringify(event) + '\n').join(''));
+  const checked = spawnSync(faultline, ['check', history, '--report', page], {encoding: 'utf8'});
+  assert.equal(checked.status, 1, checked.stdout + checked.stderr);
+  return page;
+}
+
+async function reading(file, check) {
+  const {page, said, context} = await open(browser, file);
+  try {
+    await check(page);
+    assert.deepEqual(said, []);
+  } finally {
+    await context.close();
+  }
+}
+
+const staleRead = (older, newer, start = 0) => [[start, start + 1, 'alice', 'write', older], [start + 2, start + 3, 'bob', 'write', newer],
+  [start + 4, start + 5, 'carol', 'read', null, older]];
+const texts = (page, selector) => page.locator(selector).allTextContents();
+
+async function search(page, key) {
+  await page.click('.tabs a[href="#history"]');
+  await page.locator('.lanes').press('/');
+  await page.keyboard.type(key);
+  await page.keyboard.press('Enter');
+  return page.locator('.keys [aria-pressed=true] bdi').innerText();
+}
+
+for (const [first, second] of [[1, 2], [2, 1]]) {
+  const file = pageOf(`versions-${first}`, [[0, 10, 0, 'write', 1, 1, {version: 100 + (first === 1 ? 1 : 2)}],
+    [1, 11, 1, 'write', 2, 2, {version: 100 + (first === 2 ? 1 : 2)}],
+    [12, 20, 2, 'read', null, second, {version: 102}], [13, 19, 3, 'read', null, first, {version: 101}]]);
+  await test(`the sentence, the picture and the table blame the read of ${first}, and order the writes by their versions`, () => reading(file, async page => {
+    assert.match(await page.innerText('.sentence'), new RegExp(`^Client 3 read ${first} .* write ${second} by`));
+    assert.deepEqual(await texts(page, 'tr.what.stuck .op-text'), [`client 3 read → ${first}`]);
+    assert.deepEqual((await texts(page, 'tr[data-step] .op-text')).slice(0, 2).map(text => text.split(' ').pop()), [`${first}`, `${second}`]);
+    const steps = selector => page.locator(selector).evaluateAll(all => all.map(one => `${one.dataset.step} ${one.dataset.op}`).sort());
+    assert.deepEqual(await steps('svg.wide g[data-step]'), await steps('tr[data-step]'));
+    assert.equal(await page.locator('svg.wide g.bad[data-op]').getAttribute('data-op'), await page.locator('tr.what.stuck').getAttribute('data-op'));
+  }));
+}
+
+const document = word => `${'same beginning, '.repeat(20)}${word}${', same end'.repeat(20)}`;
+await test('long values are shown where they differ, and the state cites the write that made it',
+  () => reading(pageOf('long', staleRead(document('old'), document('new'))), async page => {
+    assert.match(await page.innerText('.sentence'), /read …[^…]*old.* write …[^…]*new/);
+    assert.match((await texts(page, 'svg.wide g.bad text')).join(), /old/);
+    assert.match(await page.innerText('.candidates .why'), /expects …[^…]*old.* finds …[^…]*new.*\(line 4\)$/);
+  }));
+
+const keys = Array.from({length: 120}, (_, i) => [10 * i, 10 * i + 1, 'dave', 'write', i]);
+const manyKeys = pageOf('keys', [...keys, ...staleRead(1, 2, 605)], i => i < keys.length ? `k${i}` : 'k71x');
+await test('a search finds the exact key before a failed one that contains it', () => reading(manyKeys, async page => {
+  assert.equal(await search(page, 'k7'), 'k7');
+}));
+
+await test('Enter on an operation centres it in the history, under the name of its client', () => reading(manyKeys, async page => {
+  const picture = page.locator('figure.picture');
+  for (const key of ['k', 'Enter']) await picture.press(key);
+  await page.waitForFunction(() => location.hash.includes('from=') && window.document.activeElement.matches('.lanes'));
+  assert.match(await page.innerText('.pins'), /client\s+carol/);
+  const before = new URLSearchParams(new URL(page.url()).hash.slice(1));
+  await page.keyboard.press('+');
+  await page.waitForFunction(from => !location.hash.includes(`from=${from}&`), before.get('from'));
+  await page.click('.mirror-details summary');
+  await page.waitForSelector('.mirror tr:has-text("carol")');
+  assert.ok(await page.locator('.mirror tbody tr').count() < 10);
+}));
+
+const read = (key, list) => ['r', key, list], append = (key, element) => ['append', key, element];
+const cycle = pageOf('cycle', [[0, 1, 0, 'txn', [append('z', 1)]],
+  [2, 5, 1, 'txn', [read('x', null), append('y', 1)], [read('x', []), append('y', 1)]],
+  [3, 6, 2, 'txn', [read('y', null), append('x', 1)], [read('y', []), append('x', 1)]],
+  [7, 8, 0, 'txn', [read('x', null), read('y', null)], [read('x', [1]), read('y', [1])]]]);
+await test('a search finds the transactions that touch a key', () => reading(cycle, async page => {
+  assert.equal(await search(page, 'x'), 'x');
+  await page.click('.mirror-details summary');
+  await page.getByText('3 operations in this window').waitFor();
+}));
+
+await test('j and Enter lead from a cycle to its transaction in the history', () => reading(cycle, async page => {
+  for (const key of ['j', 'Enter']) await page.locator('figure.picture').press(key);
+  await page.waitForSelector('#history.shown .pins');
+  assert.match(await page.innerText('.pins'), /client\s+1/);
+}));
+
+await test('serve lists a checked history at any depth, opens its page, and wraps on a phone', async () => {
+  pageOf('site/a/b/c/d/e/a-history-with-a-name-that-is-longer-than-a-phone-is-wide', staleRead(1, 2));
+  const run = join(out, 'site/night/runs/00001-a-target-and-a-workload-with-long-names/1/register/20270101T000000Z');
+  mkdirSync(run, {recursive: true});
+  writeFileSync(join(run, 'verdict.json'), JSON.stringify({verdict: 'invalid', headline: '✗ Not linearizable', reason: 'A read was stale. '.repeat(9)}));
+  const site = spawn(faultline, ['serve', join(out, 'site'), '--port', '0', '--json', '--quiet'], {stdio: ['ignore', 'pipe', 'inherit']});
+  const context = await browser.newContext({viewport: {width: 390, height: 800}});
+  try {
+    const {value: line} = await createInterface({input: site.stdout})[Symbol.asyncIterator]().next();
+    const page = await context.newPage();
+    await page.goto(JSON.parse(line).url);
+    await page.waitForSelector('.runs .tone.bad');
+    const cutOff = await page.locator('.runs bdi, .pages bdi').evaluateAll(all => all.filter(one => one.getBoundingClientRect().right > 390).length);
+    assert.equal(cutOff, 0);
+    await page.click('.pages a.bad');
+    assert.equal(await page.innerText('h1'), '✗ Not linearizable');
+  } finally {
+    await context.close();
+    site.kill('SIGINT');
+  }
+});
+
+await browser.close();
