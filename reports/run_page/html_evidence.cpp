@@ -276,7 +276,7 @@ void write_legal_order(HtmlWriter& html, const ReportInput& input) {
     const OperationIndex o = shown.prefix[i].operation;
     html.open("tr", {{"data-op", fmt::format("{}", o)}, {"data-step", fmt::format("{}", i + 1)}});
     html.open("td", {{"class", "n"}}).element("span", {{"class", "disc"}}, fmt::format("{}", i + 1)).close("td");
-    write_operation(html, *input.history, o, key->key.is_list(), false);
+    write_operation(html, *input.history, shown, o, false);
     html.close("tr");
   }
   html.close("tbody").close("table").close("div").close("section").close("div").close("details").line_break();

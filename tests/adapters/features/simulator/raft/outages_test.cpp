@@ -64,9 +64,10 @@ std::size_t compare_outages(std::uint64_t seed) {
     for (const Outage& outage : outages) {
       if (outage.from >= last && outage.from < next) lengths.push_back(outage.lasted);
     }
-    EXPECT_EQ(lengths.size(), 1U) << "the gap of " << to_text(next - last) << " at "
-                                  << to_text(last.time_since_epoch());
-    for (const Duration length : lengths) EXPECT_GE(length, next - last - 300ms) << to_text(last.time_since_epoch());
+    EXPECT_EQ(lengths.size(), 1U) << "the gap of " << faultline::to_text(next - last) << " at "
+                                  << faultline::to_text(last.time_since_epoch());
+    for (const Duration length : lengths)
+      EXPECT_GE(length, next - last - 300ms) << faultline::to_text(last.time_since_epoch());
   }
   return gaps;
 }
