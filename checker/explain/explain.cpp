@@ -142,18 +142,28 @@ class Explainer {
     return true;
   }
 
-  // A legal order of the other operations of the core. It follows their versions if it can.
-  [[nodiscard]] std::optional<Order> order_without(std::uint32_t left_out) const {
+  // The other operations of the core by their versions, if each that must take effect has one and that order is legal.
+  [[nodiscard]] std::optional<Order> order_by_versions(std::uint32_t left_out) const {
     constexpr std::size_t most_sorted = 100;
+    if (core_.items.size() > most_sorted) return std::nullopt;
+    Order order;
+    for (std::uint32_t i = 0; i < core_.items.size(); ++i) {
+      const bool has_version = recorded(core_.items[i]).version != unversioned;
+      if (i != left_out && has_version) order.push_back(i);
+      if (i != left_out && !has_version && core_.items[i].completed != none) return std::nullopt;
+    }
+    std::ranges::stable_sort(order, {}, [this](std::uint32_t i) { return place_by_version(core_.items[i]); });
+    return is_legal(order) ? std::optional(order) : std::nullopt;
+  }
+
+  [[nodiscard]] std::optional<Order> order_without(std::uint32_t left_out) const {
+    if (auto order = order_by_versions(left_out)) return order;
     Items others = core_.items;
     others.erase(others.begin() + left_out);
     BruteForceResult found = model_.search_until(others, max_prefix_steps, is_overdue_);
     if (found.kind != VerdictKind::valid) return std::nullopt;
     for (std::uint32_t& i : found.order) i += i >= left_out ? 1 : 0;
-    Order by_version = found.order;
-    std::ranges::stable_sort(by_version, {}, [this](std::uint32_t i) { return place_by_version(core_.items[i]); });
-    const bool has_version = !by_version.empty() && recorded(core_.items[by_version.back()]).version != unversioned;
-    return has_version && by_version.size() <= most_sorted && is_legal(by_version) ? by_version : found.order;
+    return found.order;
   }
 
   // What may come next: not placed, and invoked before the first of those that must still come has returned.

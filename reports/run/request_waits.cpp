@@ -56,6 +56,11 @@ Duration ordinary_pause(const History& history, std::span<const OperationIndex> 
   return std::max(least, medians * std::clamp<Duration>(*median, Duration(), std::chrono::hours(1)));
 }
 
+// A run heals its faults when its time is up, and then only waits for the requests that are in flight.
+bool ends_workload(const History& history, EventIndex event) {
+  return history.process(event) == nemesis_process && history.functions()[history.function(event)] == "heal-all";
+}
+
 class ClientStates {
  public:
   void set(Process client, bool is_waiting) {
@@ -164,7 +169,7 @@ class WaitFinder {
     for (EventIndex event = history_.invoked(last_request()) + 1; event <= end; ++event) {
       const Instant now = history_.time(event);
       if (clients.are_most_waiting()) until = std::max(until, now);
-      if (between(until, now) > ordinary_pause_ || ends_workload(event)) break;
+      if (between(until, now) > ordinary_pause_ || ends_workload(history_, event)) break;
       if (history_.process(event) != nemesis_process) see_client(clients, event);
     }
     return until;
@@ -195,15 +200,10 @@ class WaitFinder {
     clients.set(client, history_.type(event) == EventType::invoke && is_slow);
   }
 
-  // A run heals its faults when its time is up, and then only waits for the requests that are in flight.
-  [[nodiscard]] bool ends_workload(EventIndex event) const {
-    return history_.process(event) == nemesis_process && history_.functions()[history_.function(event)] == "heal-all";
-  }
-
   // The pause before the final reads is the run's own. If they are served at once, the outage ended unseen in it.
   [[nodiscard]] bool is_served_after_workload(EventIndex invocation) const {
     EventIndex event = history_.invoked(last_request());
-    while (event < invocation && !ends_workload(event)) ++event;
+    while (event < invocation && !ends_workload(history_, event)) ++event;
     if (event == invocation) return false;
     for (const OperationIndex request : requests_.subspan(sent_)) {
       if (between(history_.time(invocation), history_.time(history_.invoked(request))) > ordinary_pause_) break;
@@ -229,7 +229,7 @@ class WaitFinder {
     if (!workload_end_) {
       workload_end_ = none;
       for (auto event = static_cast<EventIndex>(history_.size()); event-- > 0 && *workload_end_ == none;) {
-        if (ends_workload(event)) workload_end_ = event;
+        if (ends_workload(history_, event)) workload_end_ = event;
       }
     }
     return *workload_end_ != none && history_.invoked(history_.operation_of(last_answer_)) > *workload_end_;
@@ -277,6 +277,14 @@ std::vector<Instant> answer_times(const History& history, std::span<const Operat
   return times;
 }
 
+// The end of the workload, if none of these requests was sent after it. The probes that follow are not in the history.
+Instant end_of_use(const History& history, std::span<const OperationIndex> requests) {
+  for (EventIndex event = requests.empty() ? 0 : history.invoked(requests.back()); event < history.size(); ++event) {
+    if (ends_workload(history, event) && history.time(event) != no_time) return history.time(event);
+  }
+  return Instant::max();
+}
+
 // `total` are the waits in which no request of any kind was answered.
 void join_waits(RequestWaits& waits, const History& history, std::span<const OperationIndex> requests,
                 std::span<const RequestWait> total) {
@@ -285,13 +293,15 @@ void join_waits(RequestWaits& waits, const History& history, std::span<const Ope
   std::map<Instant, RequestWait> unusual, others;  // by their start
   for (const RequestWait& wait : waits.unusual) unusual[wait.from] = wait;
   for (const RequestWait& wait : waits.others) others[wait.from] = wait;
+  const Instant last_use = end_of_use(history, requests);
   for (const RequestWait& outage : total) {
+    if (outage.from >= last_use) break;
     const auto next = std::ranges::upper_bound(answers, outage.from);
     const Instant before = next == answers.begin() ? Instant::min() : *std::prev(next);
     const Instant after = next == answers.end() ? Instant::max() : *next;
     // The clients may have no use for this kind of request at that time, as for writes during the final reads.
     bool is_in_use = between(before, outage.from) <= pause && between(outage.end(), after) <= pause;
-    Instant from = outage.from, end = std::min(outage.end(), after);
+    Instant from = outage.from, end = std::min({outage.end(), after, last_use});
     for (auto* parts : {&unusual, &others}) {
       for (auto part = parts->lower_bound(before); part != parts->end() && part->first < after;) {
         if (between(part->second.end(), from) > pause || between(end, part->first) > pause) {

@@ -53,9 +53,9 @@ for (const [first, second] of [[1, 2], [2, 1]]) {
     assert.match(await page.innerText('.sentence'), new RegExp(`^Client 3 read ${first} .* write ${second} by`));
     assert.deepEqual(await texts(page, 'tr.what.stuck .op-text'), [`client 3 read → ${first}`]);
     assert.deepEqual((await texts(page, 'tr[data-step] .op-text')).slice(0, 2).map(text => text.split(' ').pop()), [`${first}`, `${second}`]);
-    const steps = selector => page.locator(selector).evaluateAll(all => all.map(one => `${one.dataset.step} ${one.dataset.op}`).sort());
-    assert.deepEqual(await steps('svg.wide g[data-step]'), await steps('tr[data-step]'));
-    assert.equal(await page.locator('svg.wide g.bad[data-op]').getAttribute('data-op'), await page.locator('tr.what.stuck').getAttribute('data-op'));
+    const steps = selector => page.locator(selector).evaluateAll(all => [...new Set(all.map(one => `${one.dataset.step} ${one.dataset.op}`))].sort());
+    assert.deepEqual(await steps('svg.wide g[data-step]:not([data-step="0"])'), await steps('tr[data-step]'));
+    assert.equal(await page.locator('svg.wide g.bad[data-op][data-step="0"]').first().getAttribute('data-op'), await page.locator('tr.what.stuck').getAttribute('data-op'));
   }));
 }
 

@@ -105,7 +105,7 @@ TEST(RunPage, TellsEachOutageInOneRowWithTheFigureOfTheAccount) {
     EXPECT_GE(std::ranges::count(labels, outage.length()), 1) << outage.sentence();
   }
   EXPECT_EQ(std::ranges::count(stopped, "–"), 2);
-  EXPECT_EQ(cells[16], "No write succeeded");
+  EXPECT_EQ(cells[16], "No write succeeded After n2 was resumed");
 }
 
 TEST(RunPage, OfHundredsOfFaultsShowsTheWorstAndCountsTheRest) {

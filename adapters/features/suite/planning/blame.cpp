@@ -81,6 +81,9 @@ bool needs_repeat(const SuiteCase& one) {
 // Harm that took several runs to recur gets as many to show in a control.
 bool needs_control(const SuiteCase& one) {
   if (suite::is_basic(one.test) || incidents_in(one, Circumstance::fitting) == 0) return false;
+  // A node with a low threshold takes snapshots in the control too, so a follower would stay behind there as well.
+  const bool proves_snapshots = suite::find_test(one.test).value()->proves == suite::Basic::snapshots;
+  if (proves_snapshots && one.main_incident().harm == suite::Harm::lag) return false;
   const std::size_t wanted = has_failed_alone(one) ? std::max<std::size_t>(one.repeats, 1) : 1;
   return one.clean_controls < wanted && one.controls < wanted + 2;
 }

@@ -215,10 +215,10 @@ TEST(Failed, AFindingAtAFinalRestartIsPlayedWithThatRestart) {
 
 TEST(Failed, APassOfTheFindingsCommandDoesNotHideTheTestsThatWaited) {
   AuthorsLoop loop;
-  loop.play(fakes::without(suite::Basic::power_loss));
-  ASSERT_EQ(loop.play(fakes::correct, {"power-loss"}), 0);
+  loop.play(fakes::without(suite::Basic::reads));
+  ASSERT_EQ(loop.play(fakes::correct, {"current-reads"}), 0);
   EXPECT_EQ(loop.play_failed(fakes::correct), 0);
-  EXPECT_EQ(loop.plays("synced-write"), 1U);
+  EXPECT_EQ(loop.last.test("lease").state(), reports::SuiteState::passed);
 }
 
 TEST(Failed, WithoutAFailureItPlaysAllThatIsLeftAndThenTheWholeSuite) {

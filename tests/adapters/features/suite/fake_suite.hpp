@@ -55,7 +55,7 @@ struct FakeSuite {
   SuiteOffer offer = {};
   std::vector<std::string> names = {};
   bool is_finding_known = false;
-  std::string detector = "diverged";
+  std::string detector = "diverged", signature = {};
   std::function<std::string(const ComposedEpisode&)> finding_id = [](const auto&) { return "0badc0de"; };
   std::set<std::string> known_ids = {};
   SuiteCases cases = {};
@@ -110,8 +110,10 @@ struct FakeSuite {
       if (breaks_rule && played.violations.empty()) break_rule(played, began + 1s);
       if (behaviour == has_no_verdict) played.record.outcome = Outcome::unknown;
       if (behaviour == fails || behaviour == fails_unnoticed || behaviour == fails_at_end) {
-        const Finding finding{
-            .detector = detector, .sentence = "", .time = began + (behaviour == fails_at_end ? 1000s : 1s)};
+        const Finding finding{.detector = detector,
+                              .sentence = "",
+                              .signature = signature,
+                              .time = began + (behaviour == fails_at_end ? 1000s : 1s)};
         played.record.findings.push_back(finding);
         const std::string id = finding_id(episode);
         played.sightings.push_back({finding, id, {.is_accepted = is_finding_known || known_ids.contains(id)}});

@@ -122,7 +122,7 @@ TEST(Nights, TheCommandsThatWorkedAreTriedInTheFirstRunAlsoIfAnotherWasNeverTrie
 
 TEST(Nights, TheVariantsOfATestTakeTurnsToo) {
   ShortNights nights{.runs = 8};
-  for (int night = 0; night < 30; ++night) nights.play();
+  for (int night = 0; night < 40; ++night) nights.play();
   const Baseline baseline = baseline_of(nights.history);
   for (const SuiteCase& one : nights.cases) EXPECT_TRUE(baseline.case_nights.contains(case_key(one))) << one.name();
 }

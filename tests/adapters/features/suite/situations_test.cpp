@@ -9,7 +9,7 @@ namespace {
 
 using WalkSteps = std::vector<std::string>;
 
-// Every walk meets one situation, and the first walk of three nodes also a rare one. Returns how many of the later walks
+// Every walk meets one situation, and the first long walk of three nodes also a rare one. Returns how many of the later walks
 // begin with its steps.
 int count_variations_of_rare_walk(bool has_finding) {
   WalkTally tally;
@@ -25,7 +25,7 @@ int count_variations_of_rare_walk(bool has_finding) {
       variations += is_longer && std::equal(rare->begin(), rare->end(), walk.walk.begin()) ? 1 : 0;
       run.episodes.push_back({.episode = walk, .ended = Instant(), .walk_steps = {{0, Instant()}}});
       WalkSteps& met = run.messages->situations_by_episode.emplace_back(1, "vote-equal-log");
-      if (rare || batch.options.at("nodes") != "3" || walk.walk.size() < 6) continue;
+      if (rare || batch.options.at("nodes") != "3" || walk.walk.size() < 8) continue;
       rare.emplace(walk.walk.begin(), walk.walk.end() - 1);
       met.emplace_back("snapshot-matches");
       if (has_finding)

@@ -337,19 +337,31 @@ TEST(Suite, AFundamentalFailureTakesTheSameHarmFromLaterTests) {
             (std::vector<std::string>{"partitions", "figure-8"}));
 }
 
-TEST(Suite, AFailedBasicIsOneProblemAndWhatNeedsItIsNeverPlayed) {
-  for (const auto& [basic, own, blocked] : {std::tuple(suite::Basic::reads, "current-reads", "lease"),
-                                            std::tuple(suite::Basic::power_loss, "power-loss", "synced-write")}) {
+TEST(Suite, AFailedBasicIsOneProblemAndATestWaitsOnlyIfItHasMetIt) {
+  for (const auto& [basic, own, special_case] : {std::tuple(suite::Basic::reads, "current-reads", "old-leader-read"),
+                                                 std::tuple(suite::Basic::power_loss, "power-loss", "synced-write")}) {
     for (const bool is_known : {false, true}) {
       FakeSuite fake{.is_finding_known = is_known};
       EXPECT_EQ(fake.play(without(basic)), is_known ? 0 : 1);
       EXPECT_EQ(fake.problems(), own);
-      EXPECT_EQ(fake.test(blocked).note(), std::string("not tested: it waits for the fix of ") + own);
-      EXPECT_TRUE(fake.prints("tests wait for the fix of finding 1\n"));
+      EXPECT_EQ(fake.test(special_case).state(), is_known ? SuiteState::known : SuiteState::failed);
       EXPECT_TRUE(fake.test("figure-8").is_complete());
-      for (const SuiteCase& one : fake.cases) EXPECT_TRUE(one.test == own || one.incidents.empty()) << one.name();
+      const std::vector<std::string> waiting = fake.report.tests_blocked_by(fake.report.problems.at(0));
+      EXPECT_FALSE(waiting.empty());
+      for (const std::string& test : waiting) {
+        EXPECT_EQ(fake.test(test).note(), std::string("not tested: it waits for the fix of ") + own);
+        const auto has_met_it = [&](const SuiteCase& one) { return one.test == test && !one.incidents.empty(); };
+        EXPECT_TRUE(std::ranges::any_of(fake.cases, has_met_it)) << test;
+      }
     }
   }
+}
+
+TEST(Suite, AFollowerThatStaysBehindFailsTheTestOfSnapshotsAlthoughItsControlWouldToo) {
+  FakeSuite fake{.detector = "diverged", .signature = std::string(lag_signature)};
+  EXPECT_EQ(fake.play(without(suite::Basic::snapshots)), 1);
+  EXPECT_EQ(fake.problems(), "snapshot-install");
+  EXPECT_EQ(fake.test("shorter-log").state(), SuiteState::passed);
 }
 
 TEST(Suite, ANewProblemComesBeforeAKnownOneWhichCannotHideIt) {

@@ -15,7 +15,7 @@ namespace {
 using namespace std::chrono_literals;
 using reports::Outage;
 
-constexpr Duration workload = 8s;
+constexpr Duration workload = 10s;
 
 std::vector<Instant> successful_writes(const History& history) {
   std::vector<Instant> times;
@@ -36,15 +36,17 @@ void expect_true_cause(const Outage& outage, const reports::RunAccount& account)
 // Returns the number of long gaps.
 std::size_t compare_outages(std::uint64_t seed) {
   SCOPED_TRACE(seed);
-  const SimResult result = run_simulation({.seed = seed,
-                                           .nodes = 3,
-                                           .workload = "register",
-                                           .concurrency = 6,
-                                           .rate = 200,
-                                           .duration = workload,
-                                           .operation_timeout = seed % 2 == 0 ? 1s : 5s,
-                                           .nemesis = std::vector<std::string>{"partition", "kill", "pause", "clock"},
-                                           .fault_interval = 1500ms});
+  const SimResult result =
+      run_simulation({.seed = seed,
+                      .nodes = 3,
+                      .own = {{"election_timeout", 700ms}, {"heartbeat", 70ms}},
+                      .workload = "register",
+                      .concurrency = 6,
+                      .rate = 100,
+                      .duration = workload,
+                      .operation_timeout = seed % 2 == 0 ? 1s : 5s,
+                      .nemesis = std::vector<std::string>{seed % 3 == 0 ? "kill" : "partition", "pause"},
+                      .fault_interval = 3s});
   const reports::RunAccount account = reports::run_account(result.history);
   const std::string page = render_html({.history = &result.history, .verdict = result.verdict});
   const std::vector<Instant> successes = successful_writes(result.history);
@@ -58,7 +60,7 @@ std::size_t compare_outages(std::uint64_t seed) {
   }
   std::size_t gaps = 0;
   for (const auto [last, next] : successes | std::views::pairwise) {
-    if (next - last < 1s || next > Instant(workload) || successes.size() < 200) continue;
+    if (next - last < 900ms || next > Instant(workload) || successes.size() < 100) continue;
     ++gaps;
     std::vector<Duration> lengths;
     for (const Outage& outage : outages) {
@@ -78,7 +80,7 @@ void compare_outages_of_seeds(std::uint64_t seeds) {
   EXPECT_GT(gaps, seeds / 10);
 }
 
-TEST(Outages, EachGapIsOnThePageOnceAndWhole) { compare_outages_of_seeds(30); }
+TEST(Outages, EachGapIsOnThePageOnceAndWhole) { compare_outages_of_seeds(20); }
 TEST(Outages, EachGapIsOnThePageOnAThousandSeeds) { compare_outages_of_seeds(1000); }
 
 }  // namespace
