@@ -159,7 +159,7 @@ std::vector<std::string> with_endpoints(std::vector<std::string> words) {
 
 std::vector<std::string> mechanisms_of(std::string_view group) {
   if (group == "power") return {"supervisor", "image"};
-  if (group == "packet") return {"auto", "netem", "nfqueue"};
+  if (group == "packet") return {"auto", "nfqueue"};
   return {};
 }
 
@@ -373,6 +373,7 @@ void Settings::read_toml(const Result<std::string>& source, const std::string& p
         for (const auto& [parameter, setting] : *parameters.as_table()) {
           if (parameter == "dwell" && is_of_a_run) continue;  // earlier versions accepted it, to no effect
           const auto* text = setting.as_string();
+          if (parameter == "mechanism" && is_of_a_run && text && **text == "netem") continue;  // 0.8 had it
           assign_dotted(fmt::format("nemesis.{}.{}", package.str(), parameter.str()), text ? **text : "",
                         place_of(path, parameter.source().begin), problems);
         }

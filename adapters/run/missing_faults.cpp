@@ -32,8 +32,7 @@ Result<void> machines_can_inject(const live::Machines& machines, const RunConfig
 // Otherwise the fault proxy stands in for whatever the kernel lacks.
 bool insists_on_namespaces(const RunConfig& config) {
   if (config.system.placement.has_own_network) return false;
-  return config.system.network == live::NetworkKind::namespaces ||
-         config.faults.packets != live::PacketMechanism::automatic;
+  return config.system.network == live::NetworkKind::namespaces || config.faults.needs_packet_queues;
 }
 
 std::string request_for(const RunConfig& config, const std::string& group) {
@@ -51,7 +50,7 @@ Result<void> machine_can_inject(const RunConfig& config, const std::string& grou
   if (!insists_on_namespaces(config) || !live::is_traffic_fault(kind_of_group(group)))
     return machines_can_inject(*live::this_machine({}), config, group);
   static const Result<void> queues = live::packet_faults_work();
-  return queues && config.faults.packets == live::PacketMechanism::netem ? live::netem_works() : queues;
+  return queues;
 }
 
 TestGoal missing_fault(const std::string& group, const Error& reason) {

@@ -86,7 +86,7 @@ struct FaultConfig {
   std::map<std::string, Duration> intervals;                          // by package
   std::map<std::pair<std::string, std::string>, std::string> pinned;  // by package and parameter: its one value
   bool uses_disk_images = false;                                      // for power faults, instead of supervised disks
-  live::PacketMechanism packets = live::PacketMechanism::automatic;
+  bool needs_packet_queues = false;                                   // The fault proxy may not stand in for NFQUEUE.
   std::vector<std::string> actions = {};  // of the description, that the package `actions` may perform; empty: all
   std::filesystem::path marks;            // the file in which the user notes faults of their own; empty: none
   bool is_sampled = false;  // the schedule is a preset's: a fault that cannot be injected is only recorded

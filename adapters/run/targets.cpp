@@ -35,11 +35,10 @@ Result<void> check_power_mechanism(const SystemConfig& system, const FaultConfig
       "remove one of them");
 }
 
-// Packets are netem's or a queue's in the namespaces of this machine only.
+// The mechanism can be chosen only for the namespaces of this machine.
 Result<void> check_packet_mechanism(const SystemConfig& system, const FaultConfig& faults) {
-  if (faults.packets == live::PacketMechanism::automatic) return {};
-  const std::string asked =
-      std::string("nemesis.packet.mechanism=") + (faults.packets == live::PacketMechanism::netem ? "netem" : "nfqueue");
+  if (!faults.needs_packet_queues) return {};
+  const std::string asked = "nemesis.packet.mechanism=nfqueue";
   if (!system.placement.is_this_machine)
     return Error::bad_input(asked + " applies only to nodes on this machine", "remove it");
   if (system.network == live::NetworkKind::proxy)
@@ -69,7 +68,7 @@ live::DiskOptions disks_of(const FaultConfig& faults, std::uint64_t seed) {
 
 // What the faults of this run ask of the network.
 live::NetworkNeeds network_needs(const FaultConfig& faults, std::size_t concurrency) {
-  live::NetworkNeeds needs{.mechanism = faults.packets};
+  live::NetworkNeeds needs{.packet_queues = faults.needs_packet_queues};
   needs.workers = concurrency;
   needs.client_links = faults.has("directed");
   for (const std::string& name : faults.set_up_for()) {

@@ -1,8 +1,8 @@
 // What a packet fault costs the packets: one TCP connection between two nodes in namespaces, as fast as it goes, then with messages that go
-// to and fro, through links that are clear, links whose packets come to the harness (NFQUEUE), and links that the kernel delays (netem).
-// Both delay by as little as 0.1 ms. Processor time is the whole machine's, which should have nothing else to do.
+// to and fro, through links that are clear, and through links whose packets the harness delays by 0.1 ms (NFQUEUE).
+// Processor time is the whole machine's, which should have nothing else to do.
 //
-// usage: packet_paths [SECONDS]    as root; a mechanism that is not there is said and left out
+// usage: packet_paths [SECONDS]    as root
 #include <faultline/live/leftovers.hpp>
 #include <faultline/live/network.hpp>
 
@@ -123,11 +123,9 @@ std::int64_t round_trips(const Network& network, std::chrono::seconds length) {
 }
 
 // False: the machine cannot.
-bool measure(const char* name, PacketMechanism mechanism, bool shaped, std::chrono::seconds length) {
-  auto made = make_network({.nodes = {"n1", "n2"},
-                            .run_id = fresh_run_id(),
-                            .kind = NetworkKind::namespaces,
-                            .needs = {.packets = true, .mechanism = mechanism}});
+bool measure(const char* name, bool shaped, std::chrono::seconds length) {
+  auto made = make_network(
+      {.nodes = {"n1", "n2"}, .run_id = fresh_run_id(), .kind = NetworkKind::namespaces, .needs = {.packets = true}});
   if (made) {
     if (auto up = made.value()->set_up(); !up) made = up.error();
   }
@@ -157,11 +155,8 @@ bool measure(const char* name, PacketMechanism mechanism, bool shaped, std::chro
 }  // namespace faultline::live
 
 int main(int argc, char** argv) {
-  using faultline::live::PacketMechanism;
   const std::chrono::seconds length(argc > 1 ? std::max(1, std::atoi(argv[1])) : 3);
   fmt::print("| links | MB/s | CPU ms per MB | us per round trip | CPU us per round trip |\n|---|---|---|---|---|\n");
-  const bool has_clear_links = faultline::live::measure("clear", PacketMechanism::nfqueue, false, length);
-  faultline::live::measure("delayed by NFQUEUE", PacketMechanism::nfqueue, true, length);
-  faultline::live::measure("delayed by netem", PacketMechanism::netem, true, length);
-  return has_clear_links ? 0 : 3;
+  using faultline::live::measure;
+  return measure("clear", false, length) && measure("delayed by NFQUEUE", true, length) ? 0 : 3;
 }

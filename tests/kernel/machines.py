@@ -37,7 +37,7 @@ MACHINES = {
     'arm64-short-entries': Machine('arm64', 'bookworm', 'linux-image-cloud-arm64', 'max,pauth-impdef=on,sve-max-vq=2', has_short_entries=True),
 }
 
-# Without tsc=reliable the kernel reads the time from an emulated HPET, which is slow, and netem reads it for every packet.
+# Without tsc=reliable the kernel reads the time from an emulated HPET, which is slow.
 EMULATORS = {'amd64': (['qemu-system-x86_64'], 'console=ttyS0 tsc=reliable'), 'arm64': (['qemu-system-aarch64', '-M', 'virt'], 'console=ttyAMA0')}
 NETWORK_MODULES = ['lib', 'crypto/crc32c*', 'drivers/net/veth.*', 'net/802', 'net/bridge', 'net/core', 'net/ipv4', 'net/ipv6', 'net/llc',
                    'net/netfilter', 'net/sched']
@@ -107,8 +107,6 @@ class GuestRoot:
         for file in [build / name for name in BUILT_PROGRAMS if (build / name).exists()]:
             self.add_program(file, file)
             (self.root / 'usr/bin' / file.name).symlink_to(file)
-        for file in (HERE.parent / 'adapters/live').glob('*.json'):
-            self.write(file, file.read_bytes())
         for script in ('packets', 'in-place'):
             self.write(f'/usr/bin/{script}', (HERE / script).read_bytes())
         self.write('/init', (HERE / 'init').read_bytes())

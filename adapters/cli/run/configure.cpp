@@ -57,9 +57,7 @@ runner::FaultConfig faults_in(const Settings& settings) {
   faults.uses_disk_images = settings.nemesis_parameter("power", "mechanism") == "image";
   if (settings.text("require-faults") == "groups") faults.required = runner::RequiredFaults::groups;
   if (settings.text("require-faults") == "each") faults.required = runner::RequiredFaults::each;
-  const auto packets = settings.nemesis_parameter("packet", "mechanism");
-  if (packets == "netem") faults.packets = live::PacketMechanism::netem;
-  if (packets == "nfqueue") faults.packets = live::PacketMechanism::nfqueue;
+  faults.needs_packet_queues = settings.nemesis_parameter("packet", "mechanism") == "nfqueue";
   return faults;
 }
 

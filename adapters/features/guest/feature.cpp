@@ -23,7 +23,6 @@ Result<void> refuse_outside_guest(const RunConfig& config) {
   if (!config.faults.marks.empty()) return refuse(std::string("--mark") + outside);
   if (!placement.is_default()) return refuse(placement.name + ": the guest has no runtime for them");
   if (config.faults.uses_disk_images) return refuse("disk images: the guest has no block devices");
-  if (config.faults.packets == live::PacketMechanism::netem) return refuse("netem, which the guest lacks");
   return {};
 }
 

@@ -53,12 +53,6 @@ Ability nfqueue_ability() {
           works ? "-" : works.error().to_string()};
 }
 
-Ability netem_ability() {
-  const auto works = live::netem_works();
-  return {"netem", works ? "ok" : "degraded", "--nemesis packet: delay and loss in the kernel (otherwise by nfqueue)",
-          works ? "-" : works.error().to_string()};
-}
-
 Ability proxy_ability() {
   const auto works = live::proxy_works();
   return {"proxy", works ? "ok" : "missing", "--network proxy: network faults for any user",
@@ -147,9 +141,9 @@ int doctor_command(const Settings& settings, Console& console) {
                 console);
   if (settings.flag("heal")) return print_healed(live::heal_leftovers(), console);
   std::vector<Ability> abilities = target_abilities();
-  abilities.insert(abilities.end(), {namespaces_ability(), nfqueue_ability(), netem_ability(), proxy_ability(),
-                                     clocks_ability(), disks_ability(), images_ability(), ssh_ability(),
-                                     guest_ability(), state_ability(), memory_ability()});
+  abilities.insert(abilities.end(),
+                   {namespaces_ability(), nfqueue_ability(), proxy_ability(), clocks_ability(), disks_ability(),
+                    images_ability(), ssh_ability(), guest_ability(), state_ability(), memory_ability()});
   return print_abilities(abilities, console);
 }
 

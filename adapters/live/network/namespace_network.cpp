@@ -29,9 +29,7 @@ Result<void> without_ipv6(const std::string& name) {
 }  // namespace
 
 NamespaceNetwork::NamespaceNetwork(NetworkOptions options, FilterTool tool)
-    : FilteredNetwork(std::move(options), tool) {
-  bridge_ = namespace_path(bridge_space());
-}
+    : FilteredNetwork(std::move(options), tool) {}
 
 NamespaceNetwork::~NamespaceNetwork() { (void)tear_down().ok(); }
 
@@ -103,8 +101,7 @@ Result<void> NamespaceNetwork::set_up() {
   std::vector<Site> sites;
   for (std::size_t i = 0; i < options_.nodes.size(); ++i) {
     if (auto node = connect_node(i); !node) return node;
-    sites.push_back(
-        {.name_space = namespace_path(node_space(i)), .address = address(i), .bridge_port = bridge_port(i)});
+    sites.push_back({.name_space = namespace_path(node_space(i)), .address = address(i)});
   }
   if (auto installed = install(std::move(sites), harness_address); !installed) return installed;
   if (options_.needs.gate) {

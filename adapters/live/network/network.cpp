@@ -14,7 +14,6 @@
 #include "leftovers/namespaces.hpp"
 #include "local/spawn.hpp"
 #include "namespace_network.hpp"
-#include "network/packets/packet_netem.hpp"
 #include "network/proxy/proxy_network.hpp"
 #include "sounding.hpp"
 #include "traffic_counters.hpp"
@@ -38,13 +37,8 @@ Result<void> check(const NetworkOptions& options) {
       return Error::bad_input("node name '" + node + "' is not 1 to 32 of a-z, 0-9 and '-' (or is 'net')");
     }
   }
-  if (options.needs.mechanism == PacketMechanism::netem && options.nodes.size() > netem_nodes_most)
-    return Error::bad_input("netem supports " + std::to_string(netem_nodes_most) + " nodes", "use nfqueue");
-  if (options.needs.mechanism != PacketMechanism::automatic &&
-      (options.kind == NetworkKind::proxy || options.needs.frames)) {
-    return Error::bad_input("netem and nfqueue require network namespaces, not the fault proxy",
-                            "remove the mechanism");
-  }
+  if (options.needs.packet_queues && (options.kind == NetworkKind::proxy || options.needs.frames))
+    return Error::bad_input("nfqueue requires network namespaces, not the fault proxy", "remove the mechanism");
   const std::set<NodeName> distinct(options.nodes.begin(), options.nodes.end());
   if (distinct.size() != options.nodes.size()) return Error::bad_input("two nodes have the same name");
   if (options.nodes.empty() || options.nodes.size() > most)
@@ -140,15 +134,6 @@ Result<void> packet_faults_work() {
   return tool ? Result<void>() : tool.error();
 }
 
-// A machine's kernel stays as it is while this process lives.
-Result<void> netem_works() {
-  static const Result<void> works = [] {
-    auto spaces = namespaces_work();
-    return spaces ? try_netem() : spaces;
-  }();
-  return works;
-}
-
 Result<void> proxy_works() {
   ProxyNetwork network({.nodes = {"n1", "n2"}, .run_id = "try"}, "being tried");
   if (auto built = network.set_up(); !built) return built;
@@ -180,13 +165,12 @@ Result<std::unique_ptr<Network>> make_network(NetworkOptions options) {
   std::string reason = needs_proxy ? "the schedule has triggers on frames" : "chosen by the user";
   if (options.kind != NetworkKind::proxy && !needs_proxy) {
     auto works = may_choose && options.needs.packets ? packet_faults_work() : namespaces_work();
-    if (works && options.needs.packets && options.needs.mechanism == PacketMechanism::netem) works = netem_works();
     if (works.ok()) {
       const auto tool = choose_filter_tool();
       if (!tool) return tool.error();
       return std::unique_ptr<Network>(std::make_unique<NamespaceNetwork>(std::move(options), tool.value()));
     }
-    if (!may_choose || options.needs.mechanism != PacketMechanism::automatic) return works.error();
+    if (!may_choose || options.needs.packet_queues) return works.error();
     reason = works.error().message;
   }
   return std::unique_ptr<Network>(std::make_unique<ProxyNetwork>(std::move(options), std::move(reason)));

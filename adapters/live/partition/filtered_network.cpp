@@ -108,7 +108,6 @@ Result<void> FilteredNetwork::install(std::vector<Site> sites, const std::string
 
 void FilteredNetwork::forget_rules() {
   queue_.reset();
-  netem_.reset();
   filters_.clear();
   dropped_.clear();
 }
@@ -215,24 +214,13 @@ Result<void> FilteredNetwork::can_shape(const PacketRules&) const {
   return tool ? Result<void>() : tool.error();
 }
 
-bool FilteredNetwork::shapes_in_kernel() const {
-  return !bridge_.empty() && options_.needs.packets && options_.needs.mechanism != PacketMechanism::nfqueue &&
-         options_.nodes.size() <= netem_nodes_most && netem_works().ok();
-}
-
 Result<void> FilteredNetwork::start_shaping() {
   const auto tool = choose_queue_tool();
   if (!tool) return tool.error();
   std::vector<PacketQueue::Place> queues;
-  std::vector<PacketNetem::Place> ports;
-  for (std::size_t i = 0; i < options_.nodes.size(); ++i) {
-    const std::string space = sites_[i].name_space;
-    queues.push_back({.name_space = space, .address = sites_[i].address});
-    ports.push_back({.device = sites_[i].bridge_port, .name_space = space, .address = sites_[i].address});
-  }
+  for (const Site& site : sites_) queues.push_back({.name_space = site.name_space, .address = site.address});
   queue_tool_ = tool.value();
   queue_ = std::make_unique<PacketQueue>(tool.value(), filter_name(), std::move(queues));
-  if (shapes_in_kernel()) netem_ = std::make_unique<PacketNetem>(bridge_, std::move(ports));
   return {};
 }
 
@@ -242,16 +230,10 @@ Result<void> FilteredNetwork::shape(const Traffic& traffic) {
     if (auto started = start_shaping(); !started) return started;
   }
   PacketQueue::Pairs queued;
-  PacketNetem::Pairs in_kernel;
   for (const auto& [link, faults] : traffic) {
     const std::pair pair(index_of(link.first), index_of(link.second));
     shaped_.insert(pair);
-    const auto rules = netem_ ? netem_rules(faults) : std::nullopt;
-    if (rules) in_kernel[pair] = *rules;
-    if (!rules) queued[pair] = faults;
-  }
-  if (netem_) {
-    if (auto shaped = netem_->shape(in_kernel); !shaped) return shaped;
+    queued[pair] = faults;
   }
   return queue_->shape(queued);
 }
@@ -268,18 +250,18 @@ Result<Sounding> FilteredNetwork::sound(const NodeName& from, const NodeName& to
 }
 
 // Nothing is left that shapes packets, or holds one.
-Result<void> FilteredNetwork::probe_rules(Duration limit) {
+Result<void> FilteredNetwork::probe_rules() {
   if (!queue_) return {};
   auto queued = queue_->has_rules();
   if (!queued) return queued.error();
   if (queued.value()) return Error::environment("a rule that queues packets is still loaded");
   if (const auto held = queue_->counters().under_way; held > 0)
     return Error::environment(std::to_string(held) + " packets are still held back");
-  return netem_ ? netem_->settle(limit) : Result<void>();
+  return {};
 }
 
 Result<Value> FilteredNetwork::probe(Duration limit) {
-  if (auto clear = probe_rules(limit); !clear) return clear.error();
+  if (auto clear = probe_rules(); !clear) return clear.error();
   std::vector<Mailbox> boxes;
   for (std::size_t i = 0; i < options_.nodes.size(); ++i) {
     auto rules = filters_[i].has_rules();
@@ -307,10 +289,7 @@ NetworkCounters FilteredNetwork::counters() {
     if (const auto dropped = filter.dropped_packets(); dropped.ok()) sum += dropped.value();
   }
   NetworkCounters counters{{"dropped_packets", std::max<std::int64_t>(sum - dropped_probes_, 0)}};
-  if (!queue_) return counters;
-  TrafficCounters traffic = queue_->counters();
-  if (netem_) traffic += netem_->counters();
-  add_counters(counters, traffic);
+  if (queue_) add_counters(counters, queue_->counters());
   return counters;
 }
 
@@ -320,18 +299,10 @@ std::string FilteredNetwork::describe_faults() const {
   if (!options_.needs.packets) return cuts;
   const auto tool = choose_queue_tool();
   if (!tool) return cuts + "; packets cannot be held or changed: " + tool.error().message;
-  const std::string queue = std::string(
-                                "delayed, lost, duplicated, reordered, corrupted, slowed down and held by the harness "
-                                "at the destination (NFQUEUE, ") +
-                            to_string(tool.value()) + "); a corrupted packet fails its checksum";
-  if (shapes_in_kernel()) {
-    return cuts + "; on links with only delay and loss, the kernel does both (netem); on other links packets are " +
-           queue;
-  }
-  const std::string all = cuts + "; packets are " + queue;
-  if (bridge_.empty() || options_.needs.mechanism == PacketMechanism::nfqueue) return all;
-  return all + "; netem is not used: " +
-         (options_.nodes.size() > netem_nodes_most ? "the cluster has too many nodes" : netem_works().error().message);
+  return cuts +
+         "; packets are delayed, lost, duplicated, reordered, corrupted, slowed down and held by the harness at the "
+         "destination (NFQUEUE, " +
+         to_string(tool.value()) + "); a corrupted packet fails its checksum";
 }
 
 }  // namespace faultline::live

@@ -8,7 +8,6 @@
 
 #include <faultline/live/network.hpp>
 
-#include "network/packets/packet_netem.hpp"
 #include "network/packets/packet_queue.hpp"
 #include "packet_filter.hpp"
 
@@ -33,7 +32,6 @@ class FilteredNetwork : public Network {
   struct Site {
     std::string name_space;  // a path
     std::string address;
-    std::string bridge_port;  // with bridge_
     std::vector<std::string> ipv6_addresses;
   };
 
@@ -49,7 +47,6 @@ class FilteredNetwork : public Network {
 
   const NetworkOptions options_;
   const FilterTool tool_;
-  std::string bridge_;  // the path of its namespace, if it is ours: netem works there
 
  private:
   // Whom a node drops: nodes by position, clients by address.
@@ -61,8 +58,7 @@ class FilteredNetwork : public Network {
   [[nodiscard]] std::string filter_name() const;
   Result<void> load_filters();
   Result<void> start_shaping();
-  Result<void> probe_rules(Duration limit);
-  [[nodiscard]] bool shapes_in_kernel() const;
+  Result<void> probe_rules();
 
   FilterTool queue_tool_ = FilterTool::nft;  // with queue_
   std::vector<Site> sites_;
@@ -70,8 +66,7 @@ class FilteredNetwork : public Network {
   // By node: what is loaded; nullopt after a failure, when nobody knows.
   std::vector<std::optional<Cuts>> dropped_;
   std::vector<Cuts> wanted_;                              // by node
-  std::unique_ptr<PacketQueue> queue_;                    // of the first fault on; so is the next
-  std::unique_ptr<PacketNetem> netem_;                    // none where the kernel is not to shape
+  std::unique_ptr<PacketQueue> queue_;                    // of the first fault on
   std::set<std::pair<std::size_t, std::size_t>> shaped_;  // since the last probe
   Duration baseline_{};                                   // of a probe, before any fault
   std::int64_t dropped_probes_ = 0;                       // since install()

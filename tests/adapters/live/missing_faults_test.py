@@ -48,7 +48,7 @@ class MissingFaults(AsAUser):
                 ('run --nemesis clock', NO_CLOCKS), ('run --preset clock', NO_CLOCKS), ('suite --nemesis partition,clock', NO_CLOCKS),
                 ('run --nemesis power --set nemesis.power.mechanism=image', 'cannot use disk images'),
                 ('run --network namespaces', 'require network namespaces: .*root'),
-                ('hunt --set nemesis.packet.mechanism=netem', 'require network namespaces: .*root')):
+                ('hunt --set nemesis.packet.mechanism=nfqueue', 'require network namespaces: .*root')):
             with self.subTest(command):
                 self.expect(f'faultline {command}', 64, pattern)
         self.assertEqual({path.name for path in self.folder.iterdir()} - {'state'}, {'faults.json', 'night.toml'})

@@ -21,31 +21,26 @@ using test::heard;
 struct Carrier {
   const char* name;
   NetworkKind kind;
-  PacketMechanism mechanism = PacketMechanism::automatic;
 
   [[nodiscard]] Result<void> works() const {
     if (kind == NetworkKind::proxy) return {};
     if (auto root = running_as_root(); !root) return root;
-    if (auto queues = packet_faults_work(); !queues) return queues;
-    return mechanism == PacketMechanism::netem ? netem_works() : Result<void>();
+    return packet_faults_work();
   }
   // NOLINTNEXTLINE: the name is what the library looks for.
   friend void PrintTo(const Carrier& carrier, std::ostream* out) { *out << carrier.name; }
 };
 
 constexpr Carrier proxy{"Proxy", NetworkKind::proxy};
-constexpr Carrier queue{"Namespaces", NetworkKind::namespaces, PacketMechanism::nfqueue};
-constexpr Carrier netem{"Netem", NetworkKind::namespaces, PacketMechanism::netem};
+constexpr Carrier queue{"Namespaces", NetworkKind::namespaces};
 
 std::string name_of(const testing::TestParamInfo<Carrier>& instance) { return instance.param.name; }
 
 // A network of three nodes without daemons.
 struct Wires {
   explicit Wires(const Carrier& carrier) {
-    auto made = make_network({.nodes = {"n1", "n2", "n3"},
-                              .run_id = fresh_run_id(),
-                              .kind = carrier.kind,
-                              .needs = {.packets = true, .mechanism = carrier.mechanism}});
+    auto made = make_network(
+        {.nodes = {"n1", "n2", "n3"}, .run_id = fresh_run_id(), .kind = carrier.kind, .needs = {.packets = true}});
     EXPECT_TRUE(made.ok());
     network = std::move(made).value();
     const auto up = network->set_up();
@@ -205,7 +200,7 @@ TEST_P(PacketFaults, WhatIsHeldArrivesWhenTheFaultIsHealed) {
   wires->expect_healed();
 }
 
-INSTANTIATE_TEST_SUITE_P(Network, PacketFaults, testing::Values(proxy, queue, netem), name_of);
+INSTANTIATE_TEST_SUITE_P(Network, PacketFaults, testing::Values(proxy, queue), name_of);
 
 // --- of a cluster of real daemons --------------------------------------------------------------------------------------
 
@@ -233,7 +228,7 @@ struct GossipCluster {
   static LocalClusterOptions options(const std::filesystem::path& directory, const Carrier& carrier,
                                      bool client_links) {
     auto options = test::gossip_options(directory, carrier.kind);
-    options.needs = {.packets = true, .client_links = client_links, .mechanism = carrier.mechanism};
+    options.needs = {.packets = true, .client_links = client_links};
     return options;
   }
   void expect_all_healed() {
@@ -355,7 +350,7 @@ TEST_P(ClusterTraffic, APartitionCutsTheClientsItNamesFromTheNodesItNames) {
   run.expect_all_healed();
 }
 
-INSTANTIATE_TEST_SUITE_P(Network, ClusterTraffic, testing::Values(proxy, queue, netem), name_of);
+INSTANTIATE_TEST_SUITE_P(Network, ClusterTraffic, testing::Values(proxy, queue), name_of);
 
 // What cannot be done is refused with a reason and a remedy, before anything is applied.
 TEST(TrafficFaults, RefusesWhatItCannotDo) {

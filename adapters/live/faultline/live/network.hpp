@@ -8,9 +8,8 @@
 // system with one advertised address per member can be cut per directed pair. Bytes of a cut direction are held, in order, and
 // delivered when it heals, as retransmission would; a connection opened during a cut connects, but hears nothing until then.
 //
-// What packets suffer short of a cut is `shape`d, see traffic.hpp. Namespaces: this process judges what reaches a node (NFQUEUE); links
-// that only suffer delay and loss are left to the kernel where it has netem. Proxy: whole frames where the target told how its streams fall
-// into frames, else pieces of streams, which can only be late.
+// What packets suffer short of a cut is `shape`d, see traffic.hpp. Namespaces: this process judges what reaches a node (NFQUEUE). Proxy:
+// whole frames where the target told how its streams fall into frames, else pieces of streams, which can only be late.
 //
 // Clients are not nodes. With `needs.client_links` each worker's client has an address, or ports, of its own (see ClientRoute), so that
 // clients can be cut from nodes one by one; what the harness asks nodes itself is never cut.
@@ -133,8 +132,7 @@ struct Network {
   virtual Result<std::int64_t> probe_cut(const Grudge& grudge) = 0;
   // Says how nodes have talked past this grudge since it was applied, or returns nothing. REQUIRES: it is in force.
   virtual std::optional<std::string> find_bypass(const Grudge& /*grudge*/) { return std::nullopt; }
-  // Makes `traffic` the whole truth about what packets suffer; an empty one heals, and what was under way arrives at once (from netem:
-  // when it is due, within 2 s).
+  // Makes `traffic` the whole truth about what packets suffer; an empty one heals, and what was under way arrives at once.
   virtual Result<void> shape(const Traffic& traffic) = 0;
   // Whether it can do that to these nodes' packets. The error says why not and what would make it possible.
   [[nodiscard]] virtual Result<void> can_shape(const PacketRules& rules) const = 0;
@@ -179,17 +177,14 @@ struct Network {
 
 enum class NetworkKind { automatic, namespaces, proxy };
 
-// What delays and loses packets in namespaces; automatic: netem where the kernel has it. All other faults are nfqueue's in any case.
-enum class PacketMechanism { automatic, nfqueue, netem };
-
 // What the faults of a run ask of its network. What is not asked for costs nothing.
 struct NetworkNeeds {
   bool packets =
       false;            // packet, clog, swizzle_clog: where they do not work in namespaces, `automatic` takes the proxy
   bool frames = false;  // decisions wait for frames, which on this machine the proxy sees: `automatic` takes it
-  bool client_links = false;  // partitions include clients; through the proxy it costs clients a hop
-  std::size_t workers = 64;   // whose clients these are, at most
-  PacketMechanism mechanism = PacketMechanism::automatic;  // another one rules out the proxy
+  bool client_links = false;   // partitions include clients; through the proxy it costs clients a hop
+  std::size_t workers = 64;    // whose clients these are, at most
+  bool packet_queues = false;  // NFQUEUE, which rules out the proxy
   std::size_t more_ports = 0;  // of each node, beside those for peers and clients; the proxy does not stand before them
   bool has_one_port = false;   // peers use the port for clients, so the proxy leads there
   bool only_peers_connect = false;  // to the port for peers, so any connection that the proxy did not make bypasses it
@@ -216,8 +211,6 @@ Result<void> user_namespace_works();
 Result<void> enter_user_namespace();
 // Whether packets can be delayed, lost, doubled … in namespaces, by trying; the same.
 Result<void> packet_faults_work();
-// Whether the kernel can delay and lose packets by itself, by trying; the same.
-Result<void> netem_works();
 // Whether the proxy works here, by sending probes through one.
 Result<void> proxy_works();
 

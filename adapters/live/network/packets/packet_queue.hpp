@@ -8,7 +8,7 @@
 // (bypass), so that a harness that died cuts nobody off; they vanish with the
 // namespace, or by remove_filter().
 //
-// netem would do most of this in the kernel, but counts only what it lost, and needs a class for each destination.
+// netem would do most of this in the kernel, but counts only what it lost, and its random choices do not follow the seed.
 //
 // Frames that somebody waits for are seen on their way (see FrameTap); for that every packet of every link comes by here.
 //
