@@ -8,11 +8,4 @@ namespace faultline {
 // Whether faults of the group may be aimed at any node: the run has it, and the user has not fixed its targets.
 bool can_aim(const EpisodeOptions& options, std::string_view group);
 
-struct Composition {
-  Schedule schedule;
-  std::vector<ScheduledRecipe> recipes;  // none if the seed takes patterns
-};
-// Outlines composed episodes as timed faults, until they fill the run, or the schedule has `most` decisions.
-Composition compose_episodes(const EpisodeOptions& options, std::size_t most);
-
 }  // namespace faultline

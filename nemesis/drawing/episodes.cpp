@@ -301,10 +301,6 @@ Episode::Swarm sample_swarm(const EpisodeOptions& options, Rng rng) {
 
 }  // namespace
 
-std::vector<ScheduledRecipe> sample_recipes(const EpisodeOptions& options) {
-  return compose_episodes(options, most_decisions).recipes;
-}
-
 Result<Schedule> sample_episodes(const EpisodeOptions& options) {
   for (const std::string& group : options.groups) {
     if (const auto known = find_package(group); !known) return known.error();
@@ -312,20 +308,12 @@ Result<Schedule> sample_episodes(const EpisodeOptions& options) {
   const Duration scale = options.drawing.scale;
   if (scale < std::chrono::milliseconds(100) || scale > std::chrono::hours(1))
     return Error::bad_input(fmt::format("a recovery time of {} is out of range", to_text(scale)), "choose 100ms to 1h");
-  const Duration election = options.election_time;
-  if (election != Duration() && (election < std::chrono::milliseconds(20) || election > std::chrono::hours(1)))
-    return Error::bad_input(fmt::format("an election time of {} is out of range", to_text(election)),
-                            "choose 20ms to 1h");
   const Rng rng = Rng(options.seed).fork("episodes");
   const Episode::Swarm swarm = sample_swarm(options, rng.fork("swarm"));
   Schedule schedule{.seed = options.seed, .decisions = {}};
   const Error too_long = Error::bad_input(
       fmt::format("a run of {} would have more than {} faults", to_text(options.duration), most_decisions),
       "shorten the time limit; `faultline hunt` makes many short runs");
-  if (Composition composed = compose_episodes(options, most_decisions); !composed.recipes.empty()) {
-    if (composed.schedule.decisions.size() >= most_decisions) return too_long;
-    return std::move(composed.schedule);
-  }
   Duration filled{};
   for (std::uint64_t number = 0; filled < options.duration && !swarm.patterns.empty(); ++number) {
     if (schedule.decisions.size() >= most_decisions) return too_long;

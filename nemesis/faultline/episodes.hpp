@@ -35,11 +35,8 @@ struct EpisodeOptions {
 
 // The words that composed episodes can have with these options.
 RecipeSpace recipe_space(const EpisodeOptions& options);
-// The recipes of the episodes that sample_episodes() composes for this seed, in order; none if it takes patterns.
-std::vector<ScheduledRecipe> sample_recipes(const EpisodeOptions& options);
 
-// A composed episode is only outlined here, as timed faults that replay() can perform in any world. A live run plays the
-// whole of it; see Schedule::episodes.
+// The patterns for a seed. Composed episodes are sampled by sample_composed().
 // Bad input: an unknown group, or a duration or scale out of range.
 Result<Schedule> sample_episodes(const EpisodeOptions& options);
 

@@ -23,15 +23,6 @@ using RecipeSpace = std::map<std::string, std::map<std::string, std::uint64_t>, 
 // A word of `pinned` is kept if the space has it.
 Recipe sample_recipe(const RecipeSpace& space, const Recipe& pinned, Rng& rng);
 
-// A recipe, and the ids of the decisions that its episodes have in a schedule.
-struct ScheduledRecipe {
-  Recipe recipe;
-  std::uint64_t first_id = 0, last_id = 0;
-};
-
-// The recipe without the parts of which the run injected no fault; empty if the run ended before its turn.
-Recipe parts_with_effect(const ScheduledRecipe& scheduled, const Schedule& injected);
-
 // "command=transfer,condition=slow-disk"
 std::string to_text(const Recipe& recipe);
 // Bad input: an unknown part, or an item that is not PART=WORD.

@@ -8,6 +8,11 @@
 namespace faultline::composed {
 namespace {
 
+TEST(SampledEpisodes, AnUnknownPartIsRefused) {
+  EXPECT_TRUE(parse_recipe("conditon=slow-disk").error().to_string().contains("condition"));
+  EXPECT_FALSE(parse_recipe("slow-disk").ok());
+}
+
 TEST(SampledEpisodes, EverySeedGivesEpisodesThatAreStoredUnchangedAndEveryWordOccurs) {
   RecipeSpace unseen = recipe_space(options_with(0));
   unseen.erase("call");

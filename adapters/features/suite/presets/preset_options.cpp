@@ -172,11 +172,12 @@ Result<composed::Experience> experience_in(const Settings& settings) {
 }
 
 // An aim adds decisions, so it goes only with patterns.
-Result<Schedule> sample_schedule(const Settings& settings, EpisodeOptions options,
+Result<Schedule> sample_schedule(const Settings& settings, const EpisodeOptions& options,
                                  const runner::PresetOptions& preset) {
   constexpr Duration shortest_episode = std::chrono::milliseconds(400);
   if (options.election_time < std::chrono::milliseconds(20) || options.election_time > std::chrono::hours(1))
-    return sample_episodes(options);  // for its error
+    return Error::bad_input(fmt::format("an election time of {} is out of range", to_text(options.election_time)),
+                            "choose 20ms to 1h");
   const auto experience = experience_in(settings);
   if (!experience) return experience.error();
   Recipe numbers{{"strike", "kill"}, {"strike-at", "snapshot"}};
@@ -197,7 +198,9 @@ Result<Schedule> sample_schedule(const Settings& settings, EpisodeOptions option
       .seed = options.seed, .decisions = {}, .episodes = composed::sample_composed(options, count, experience.value())};
   if (preset.election_time || preset.recovery_time) played.election_time = options.election_time;
   if (!played.episodes.empty()) return played;
-  if (options.recipe.empty()) options.election_time = {};
+  if (!options.recipe.empty())
+    return Error::bad_input("--episode names parts of an episode, but this run plays none",
+                            "remove --episode, or --episodes 0");
   auto schedule = sample_episodes(options);
   return schedule && preset.aim ? with_aim(std::move(schedule).value(), *preset.aim, options) : schedule;
 }
