@@ -152,8 +152,6 @@ Result<mapped::LaidOut> read_parts(std::span<const std::string> paths, const Rea
 
 std::string_view to_string(Format format) { return known_formats[static_cast<std::size_t>(format)]; }
 
-std::span<const std::string_view> format_names() { return known_formats; }
-
 std::optional<Format> parse_format(std::string_view name) {
   const auto found = std::find(known_formats.begin(), known_formats.end(), name);
   if (found == known_formats.end()) return std::nullopt;

@@ -103,14 +103,6 @@ struct ConcurrentKeys final : Generator::Node {
 
 }  // namespace
 
-Generator sequential_keys(Keys keys) {
-  return sequence([keys = std::move(keys)](std::uint64_t i) -> std::optional<Generator> {
-    std::optional<Keyed> keyed = keys(i);
-    if (!keyed) return std::nullopt;
-    return make_generator<WithKey>(std::move(keyed->key), std::move(keyed->generator));
-  });
-}
-
 Generator concurrent_keys(Worker workers_per_key, Keys keys) {
   FL_ASSERT(workers_per_key >= 1);
   return make_generator<ConcurrentKeys>(workers_per_key, std::make_shared<const Keys>(std::move(keys)), 0U,

@@ -89,26 +89,6 @@ struct Repeat final : Generator::Node {
   std::uint64_t left;
 };
 
-struct FlipFlop final : Generator::Node {
-  FlipFlop(std::vector<Generator> p, std::size_t i) : parts(std::move(p)), turn(i) {}
-  Step op(const Context& context) const override {
-    Step step = parts[turn].op(context);
-    const std::size_t next_turn = step.is_invoke() ? (turn + 1) % parts.size() : turn;
-    return wrapped(parts[turn], std::move(step), [&](Generator next) {
-      std::vector<Generator> all = parts;
-      all[turn] = std::move(next);
-      return make_generator<FlipFlop>(std::move(all), next_turn);
-    });
-  }
-  std::optional<Generator> update(const Context& context, const Event& event) const override {
-    auto changed = updated_all(parts, context, event);
-    if (!changed) return std::nullopt;
-    return make_generator<FlipFlop>(std::move(*changed), turn);
-  }
-  std::vector<Generator> parts;
-  std::size_t turn;
-};
-
 struct UntilOk final : Generator::Node {
   UntilOk(Generator g, std::vector<Process> p) : generator(std::move(g)), mine(std::move(p)) {}
   Step op(const Context& context) const override {
@@ -165,10 +145,6 @@ Generator repeat(Generator generator) { return repeat(Cycle::endless, std::move(
 
 Generator repeat(std::uint64_t count, Generator generator) {
   return make_generator<Repeat>(generator, generator, count);
-}
-
-Generator flip_flop(std::vector<Generator> generators) {
-  return generators.empty() ? Generator() : make_generator<FlipFlop>(std::move(generators), 0U);
 }
 
 Generator until_ok(Generator generator) {

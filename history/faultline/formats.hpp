@@ -67,7 +67,6 @@ namespace faultline {
 enum class Format : std::uint8_t { auto_, jsonl, jepsen_edn, jepsen_log, jepsen_tsv, kv_log, records };
 // As on the command line: "auto", "jsonl", "jepsen-edn", "jepsen-log", "jepsen-tsv", "kv-log", "records".
 std::string_view to_string(Format format);
-std::span<const std::string_view> format_names();
 std::optional<Format> parse_format(std::string_view name);
 
 // What decides the order of events.

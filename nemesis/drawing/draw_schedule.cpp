@@ -139,32 +139,4 @@ Result<Schedule> draw_schedule(const Mix& mix, const ScheduleOptions& options) {
   return schedule;
 }
 
-Result<Schedule> draw_rotation(std::span<const std::string> from, Duration period, const ScheduleOptions& options) {
-  if (auto checked = check(options); !checked) return checked.error();
-  if (period < std::chrono::milliseconds(1))
-    return Error::bad_input(fmt::format("a period of {} is too short", to_text(period)), "choose 1ms or more");
-  for (const std::string& name : from) {
-    if (const auto package = find_package(name); !package) return package.error();
-  }
-  Schedule schedule{.seed = options.seed, .decisions = {}};
-  const Rng periods = Rng(options.seed).fork("rotation");
-  const Duration end = options.begin + options.duration;
-  std::uint64_t number = 0;
-  for (Duration begin = options.begin; begin < end; begin += period, ++number) {
-    const Rng own = periods.fork(number);
-    ScheduleOptions part = options;
-    part.seed = own.seed();
-    part.begin = begin;
-    part.duration = std::min(period, end - begin);
-    const auto drawn = draw_schedule(draw_mix(own.fork("mix"), from, 0.25), part);
-    if (!drawn) return drawn.error();
-    for (Decision decision : drawn.value().decisions) {
-      if (schedule.decisions.size() >= options.limit) return schedule;
-      decision.id = schedule.decisions.size() + 1;
-      schedule.decisions.push_back(std::move(decision));
-    }
-  }
-  return schedule;
-}
-
 }  // namespace faultline

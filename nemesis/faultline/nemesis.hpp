@@ -59,7 +59,6 @@ struct Question {
 
 // The weights that one run gives to some questions of a package, in the order of their choices.
 using Weights = std::map<std::string, std::vector<std::uint64_t>, std::less<>>;
-using Taste = Weights;  // its name in version 0.1, as in the fields `taste` and `tastes`
 
 // An action of a described system. `on` is "leader", "follower", "any" or the name of a node.
 struct NamedAction {

@@ -50,9 +50,6 @@ struct ScheduleOptions {
 // Bad input: an unknown package, options out of range.
 Result<Schedule> draw_schedule(const Mix& mix, const ScheduleOptions& options);
 
-// A new mix for each stable period, of which every fourth is quiet.
-Result<Schedule> draw_rotation(std::span<const std::string> from, Duration period, const ScheduleOptions& options);
-
 // What to run together under one name; for the matrix of planted bugs.
 struct Preset {
   std::string_view name;

@@ -127,14 +127,6 @@ struct CampaignRunNote {  // of a slow, undecided, broken or retried run
   double seconds = 0;
 };
 
-// An event at which earlier versions aimed faults. It remains for their programs; no report shows it.
-struct HuntLandmark {
-  std::string name;
-  std::size_t runs = 0;                           // that reached it
-  std::size_t cells = 0, tried = 0, covered = 0;  // covered: the fault was injected
-  std::vector<std::string> missing;               // faults that were never injected there: "kill"
-};
-
 // A situation that composed episodes bring about, and how often it was seen to happen.
 struct HuntSituation {
   std::string name, text;  // "return-by-snapshot", "a follower returned by snapshot"
@@ -146,7 +138,6 @@ struct HuntSituation {
 
 struct HuntSummary {
   double cpu_seconds = 0, recovery_seconds = 0;  // the latter is 0 if it was not measured
-  std::vector<HuntLandmark> landmarks;           // always empty
   std::vector<std::string> groups_never_injected;
   std::vector<std::string> workloads_never_run = {};
   std::size_t episode_pairs = 0;  // of the main parts of composed episodes, that the system can take

@@ -38,7 +38,4 @@ RunOutcome read_outcome(std::string_view verdict_json);
 // Keeps the findings with this cause, class or CLASS:SIGNATURE. Bad input if there is none; it names those that there are.
 Result<void> keep_findings_named(RunOutcome& outcome, std::string_view name);
 
-// Whether a finding of one is also in the other, by same_finding().
-bool share_a_finding(const RunOutcome& a, const RunOutcome& b);
-
 }  // namespace faultline

@@ -135,8 +135,4 @@ Result<void> keep_findings_named(RunOutcome& outcome, std::string_view name) {
                           "it has: " + (names.empty() ? "none" : names));
 }
 
-bool share_a_finding(const RunOutcome& a, const RunOutcome& b) {
-  return std::ranges::find_first_of(a.findings, b.findings, same_finding) != a.findings.end();
-}
-
 }  // namespace faultline

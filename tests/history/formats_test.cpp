@@ -285,8 +285,8 @@ TEST(Detection, RefusesWhatItDoesNotKnowWithTheFirstLineAndTheFormats) {
 }
 
 TEST(Names, OfFormatsGoBothWays) {
-  for (const std::string_view name : format_names()) EXPECT_EQ(to_string(*parse_format(name)), name);
-  EXPECT_EQ(format_names().size(), 7U);
+  for (const std::string_view name : {"auto", "jsonl", "jepsen-edn", "jepsen-log", "jepsen-tsv", "kv-log", "records"})
+    EXPECT_EQ(to_string(*parse_format(name)), name);
   EXPECT_FALSE(parse_format("json").has_value());
 }
 

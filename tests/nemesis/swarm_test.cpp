@@ -188,28 +188,6 @@ TEST(Swarm, DecisionsBeginAtEventsOnlyWhereFramesAreKnown) {
   EXPECT_EQ(triggers.size(), 2U);
 }
 
-TEST(Swarm, RotationDrawsAnewForEachPeriodAndLeavesSomeQuiet) {
-  ScheduleOptions options = options_of(3);
-  options.duration = 2000s;
-  options.limit = 100'000;
-  const std::vector<std::string> names = all_names();
-  const auto schedule = draw_rotation(names, 20s, options);
-  ASSERT_TRUE(schedule.ok());
-  std::map<long, std::set<std::string>> kinds_of;
-  std::set<std::uint64_t> ids;
-  for (const Decision& decision : schedule.value().decisions) {
-    EXPECT_TRUE(ids.insert(decision.id).second);
-    if (const auto* at = std::get_if<Duration>(&decision.when)) kinds_of[(*at - 2s) / 20s].insert(decision.fault.kind);
-  }
-  EXPECT_LT(kinds_of.size(), 92U);  // of 100
-  EXPECT_GT(kinds_of.size(), 55U);
-  std::set<std::set<std::string>> mixes;
-  for (const auto& [period, mix] : kinds_of) mixes.insert(mix);
-  EXPECT_GT(mixes.size(), 40U);
-  EXPECT_FALSE(draw_rotation(names, 0s, options).ok());
-  EXPECT_FALSE(draw_rotation(std::vector<std::string>{"gremlins"}, 20s, options).ok());
-}
-
 TEST(Swarm, OptionsOutOfRangeAndUnknownPackagesAreRefused) {
   EXPECT_FALSE(draw_schedule({.packages = {"kil"}, .tastes = {}}, options_of(1)).ok());
   ScheduleOptions options = options_of(1);

@@ -18,7 +18,9 @@ TEST(RunOutcome, ComesBackFromVerdictJsonWithItsExitCodeAndFindings) {
     codes.insert(exit_code(written));
     EXPECT_EQ(exit_code(read), exit_code(written)) << sample.name;
     EXPECT_EQ(read.history_verdict, written.history_verdict) << sample.name;
-    EXPECT_EQ(share_a_finding(read, written), !written.findings.empty()) << sample.name;
+    EXPECT_EQ(std::ranges::find_first_of(read.findings, written.findings, same_finding) != read.findings.end(),
+              !written.findings.empty())
+        << sample.name;
   }
   EXPECT_EQ(codes, (std::set{0, 1, 2, 3, 130}));
   EXPECT_EQ(exit_code(read_outcome("{")), 3);

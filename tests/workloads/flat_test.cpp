@@ -97,12 +97,11 @@ TEST(Flat, SequencesOfManyPartsKeepNothing) {
       sequence([](std::uint64_t i) { return std::optional(Generator(Invocation{"w", static_cast<int>(i), {}})); }),
       200'000);
   expect_flat(cycle(phases({Invocation{"a", {}, {}}, limit(3, endless("b"))})), 200'000);
-  expect_flat(flip_flop({repeat(Invocation{"a", {}, {}}), cycle(until_ok(endless("b")))}), 200'000);
+  expect_flat(any({repeat(Invocation{"a", {}, {}}), cycle(until_ok(endless("b")))}), 200'000);
 }
 
 TEST(Flat, ManyKeysKeepNothing) {
   const auto keys = [](std::uint64_t i) { return std::optional(Keyed{static_cast<int>(i), limit(5, endless("w"))}); };
-  expect_flat(sequential_keys(keys), 200'000);
   expect_flat(concurrent_keys(2, keys), 200'000);
   expect_flat(each_worker(endless("w")), 100'000);
   expect_flat(reserve({{1, endless("a")}}, endless("b")), 100'000);

@@ -126,11 +126,6 @@ TEST(Generator, RepeatDoesNotAdvance) {
   EXPECT_EQ(invoked(repeat(2, sequence({sleep(5ms), op("a")}))), "5 a\n15 a\n");
 }
 
-TEST(Generator, FlipFlopTakesTurnsUntilOneEnds) {
-  EXPECT_EQ(invoked(flip_flop({counting("a"), operations({op("b"), op("c")})})), "0 a 1\n10 b\n20 a 2\n30 c\n40 a 3\n");
-  EXPECT_EQ(invoked(flip_flop({})), "");
-}
-
 TEST(Generator, UntilOkStopsAtItsOwnFirstSuccess) {
   ScriptedWorld world([](const Event& event, Rng&) {
     const bool good = event.f == "other" || event.value == Value(3);
@@ -263,10 +258,6 @@ std::optional<Keyed> two_each(std::uint64_t i) {
   return Keyed{Value("k" + std::to_string(i)), limit(2, counting("w"))};
 }
 
-TEST(Generator, SequentialKeysComeOneAfterTheOther) {
-  EXPECT_EQ(invoked(limit(5, sequential_keys(two_each))), "0 w k0 1\n10 w k0 2\n20 w k1 1\n30 w k1 2\n40 w k2 1\n");
-}
-
 TEST(Generator, ConcurrentKeysGiveEachGroupItsOwn) {
   const RunResult result = run_ok(concurrent_keys(2, two_each), 5);
   std::map<Value, std::set<Process>> workers;
@@ -299,7 +290,7 @@ TEST(Generator, KeyedGeneratorsHearOfTheirKeyAlone) {
     if (i == 2) return std::nullopt;
     return Keyed{static_cast<int>(i), until_ok(limit(i == 0 ? 2 : 9, counting("try")))};
   };
-  const RunResult result = run({.main = sequential_keys(keys)}, world, {.concurrency = 2});
+  const RunResult result = run({.main = concurrent_keys(2, keys)}, world, {.concurrency = 2});
   int on_second = 0;
   for (const Event& event : world.dispatched) on_second += event.key == Value(1) ? 1 : 0;
   EXPECT_EQ(on_second, 3);

@@ -139,8 +139,6 @@ Generator cycle(std::uint64_t rounds, Generator generator);
 // Its first operation again and again: the generator does not advance. With a count, that many operations.
 Generator repeat(Generator generator);
 Generator repeat(std::uint64_t count, Generator generator);
-// One operation from each in turn, until one of them is exhausted: start stop start stop …
-Generator flip_flop(std::vector<Generator> generators);
 // Until one of its own operations completes `ok`.
 Generator until_ok(Generator generator);
 
@@ -196,8 +194,6 @@ struct Keyed {
   Generator generator;
 };
 using Keys = std::function<std::optional<Keyed>(std::uint64_t)>;
-// One key after the other, with all workers.
-Generator sequential_keys(Keys keys);
 // Client workers form groups of that many (the last may be smaller); each group works on a key of its own until it is
 // exhausted, then takes the next one. Keys are handed out in order. REQUIRES: workers_per_key >= 1.
 Generator concurrent_keys(Worker workers_per_key, Keys keys);
