@@ -4,6 +4,7 @@
 #include <faultline/outcome.hpp>
 #include <faultline/system_event.hpp>
 #include <faultline/tested.hpp>
+#include <faultline/text.hpp>
 
 #include <fmt/format.h>
 
@@ -448,7 +449,7 @@ std::vector<Command> commands(const ReportInput& input) {
     list.push_back({spoken(*input.test_command), "runs the test again: its threads may interleave differently"});
   if (is_of_library(input)) return list;
   const auto on = [&input](std::string_view verb, const std::string& file) {
-    return fmt::format("{} {} {}", input.program, verb, shell_quoted(from_anywhere(input, file)));
+    return fmt::format("{} {} {}", input.program, verb, shell_word(from_anywhere(input, file)));
   };
   if (input.run) {
     const std::string repeat =
@@ -460,7 +461,7 @@ std::vector<Command> commands(const ReportInput& input) {
   const bool unjudged = unchecked(input);
   if (input.run && unjudged) list.push_back({on("report", input.run->directory), "checks the recorded history"});
   const std::string model =
-      input.verdict && !input.verdict->model.empty() ? " --model " + shell_quoted(input.verdict->model) : std::string();
+      input.verdict && !input.verdict->model.empty() ? " --model " + shell_word(input.verdict->model) : std::string();
   const std::string options = input.model_options.empty() ? std::string() : " " + spoken(input.model_options);
   const bool shrunk = leading_anomaly(input) != nullptr && !minimal_file(input).empty();
   if (shrunk) {
@@ -477,9 +478,8 @@ std::vector<Command> commands(const ReportInput& input) {
   }
   const bool decided = !unjudged && !went_unnoticed(input) && input.verdict->kind != VerdictKind::unknown;
   if (decided && !has_only_properties(input) && !certificate_file(input).empty()) {
-    list.push_back(
-        {on("verify", history_file(input)) + " " + shell_quoted(from_anywhere(input, certificate_file(input))),
-         "by independent code"});
+    list.push_back({on("verify", history_file(input)) + " " + shell_word(from_anywhere(input, certificate_file(input))),
+                    "by independent code"});
   }
   for (Command& command : list) command.line = spoken(command.line);
   return list;

@@ -253,17 +253,6 @@ Duration elapsed(std::int64_t from, std::int64_t to) {
   return to > from ? Duration::max() : Duration::min();
 }
 
-std::string shell_quoted(std::string_view argument) {
-  const auto plain = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           std::string_view("_-./:=,+@%").find(c) != std::string_view::npos;
-  };
-  if (!argument.empty() && std::all_of(argument.begin(), argument.end(), plain)) return std::string(argument);
-  std::string out = "'";
-  for (const char c : argument) out += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return out + "'";
-}
-
 std::string fitted(std::string_view text, std::size_t room) {
   std::string whole = outside(text, 1000);
   std::vector<std::size_t> starts;

@@ -62,8 +62,6 @@ std::uint32_t character_code(std::string_view character);
 std::size_t columns(std::string_view text);
 // to - from, as far as it can be told in nanoseconds.
 Duration elapsed(std::int64_t from, std::int64_t to);
-// One argument of a POSIX shell, quoted only when it must be.
-std::string shell_quoted(std::string_view argument);
 
 // For pictures: so many characters at most, without the middle. REQUIRES: room >= 3.
 std::string fitted(std::string_view text, std::size_t room);

@@ -58,14 +58,6 @@ std::string command_on(std::string_view verb, const std::filesystem::path& file)
   return called_as() + " " + std::string(verb) + " " + whole_path(file);
 }
 
-std::string shell_word(std::string_view text) {
-  constexpr std::string_view plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:=,+@%";
-  if (!text.empty() && text.find_first_not_of(plain) == std::string_view::npos) return std::string(text);
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
-}
-
 std::string harmless_line(std::string_view text) {
   std::string out;
   for (std::size_t at = 0; at <= text.size();) {

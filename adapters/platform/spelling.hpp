@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include <faultline/text.hpp>
+
 namespace faultline::inline platform {
 
 // Told once, by main, with its first word. What the launcher or the process that started this one says of itself comes first: it is what
@@ -20,9 +22,6 @@ std::string whole_path(const std::filesystem::path& file);
 std::string path_from_here(const std::filesystem::path& file);
 // "./faultline replay /home/ann/runs/latest"
 std::string command_on(std::string_view verb, const std::filesystem::path& file);
-
-// As one word of a shell command: in single quotes unless it is plain.
-std::string shell_word(std::string_view text);
 
 // Controls spelled out, backslashes as they are: for sentences in which values are quoted already.
 std::string harmless_line(std::string_view text);

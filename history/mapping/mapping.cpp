@@ -262,12 +262,6 @@ std::string quoted_word(std::string_view word) {
   return is_bare ? escaped : '"' + escaped + '"';
 }
 
-std::string as_option(std::string_view text) {
-  constexpr std::string_view safe = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:=,";
-  if (text.find_first_not_of(safe) == std::string_view::npos) return fmt::format("--fields {}", text);
-  std::string option = "--fields '";
-  for (const char c : text) option += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return option + "'";
-}
+std::string as_option(std::string_view text) { return "--fields " + shell_word(text); }
 
 }  // namespace faultline::mapped

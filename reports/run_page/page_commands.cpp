@@ -1,5 +1,7 @@
 #include "page_commands.hpp"
 
+#include <faultline/text.hpp>
+
 #include <algorithm>
 #include <cstddef>
 #include <optional>
@@ -19,7 +21,7 @@ struct ShellWord {
   std::string written, meant;
 };
 
-// Reads what shell_quoted() writes.
+// Reads what shell_word() writes.
 std::vector<ShellWord> words_of_command(std::string_view line) {
   std::vector<ShellWord> words(1);
   bool is_quoted = false, is_escaped = false;
@@ -65,7 +67,7 @@ std::optional<std::string> path_below(const std::vector<std::string>& directory,
 Command in_directory(const Command& command, const std::vector<std::string>& directory) {
   const std::vector<ShellWord> words = words_of_command(command.line);
   const std::string& program = words.front().meant;
-  Command moved{shell_quoted(program.substr(program.rfind('/') + 1)), command.note};
+  Command moved{shell_word(program.substr(program.rfind('/') + 1)), command.note};
   const bool replays_this_result = words.size() > 2 && path_below(directory, words[2].meant) == ".";
   for (std::size_t index = 1; index < words.size(); ++index) {
     // A bundle has a copy of the system, whereas the user's description is at a path that the page cannot know.
@@ -77,7 +79,7 @@ Command in_directory(const Command& command, const std::vector<std::string>& dir
     // This path has its links resolved, while that of the page may not.
     const bool is_own_configuration = index == 2 && words[1].meant == "run" && words[2].meant.ends_with("/run.toml");
     const auto relative = is_own_configuration ? "run.toml" : path_below(directory, words[index].meant);
-    moved.line += " " + (relative ? shell_quoted(*relative) : words[index].written);
+    moved.line += " " + (relative ? shell_word(*relative) : words[index].written);
   }
   return moved;
 }

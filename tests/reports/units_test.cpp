@@ -10,6 +10,7 @@
 #include "samples.hpp"
 
 #include <faultline/formats.hpp>
+#include <faultline/text.hpp>
 
 #include <gtest/gtest.h>
 
@@ -174,10 +175,10 @@ TEST(Words, PercentNeverRoundsToNothingOrToAll) {
 }
 
 TEST(Words, ShellArgumentsAreQuotedWhenTheyMustBe) {
-  EXPECT_EQ(shell_quoted("runs/a-b/h.jsonl"), "runs/a-b/h.jsonl");
-  EXPECT_EQ(shell_quoted("two words"), "'two words'");
-  EXPECT_EQ(shell_quoted("it's $(x)"), "'it'\\''s $(x)'");
-  EXPECT_EQ(shell_quoted(""), "''");
+  EXPECT_EQ(shell_word("runs/a-b/h.jsonl"), "runs/a-b/h.jsonl");
+  EXPECT_EQ(shell_word("two words"), "'two words'");
+  EXPECT_EQ(shell_word("it's $(x)"), "'it'\\''s $(x)'");
+  EXPECT_EQ(shell_word(""), "''");
 }
 
 TEST(Words, OperationsReadAsPeopleSayThem) {

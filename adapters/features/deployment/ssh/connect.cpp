@@ -6,6 +6,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <faultline/text.hpp>
+
 #include <algorithm>
 #include <cctype>
 #include <cerrno>
@@ -75,21 +77,11 @@ HostKey key_of_server(ssh_session session) {
   return {.type = std::string(first_string(to_wire(key.get()))), .key = to_base64(key.get())};
 }
 
-std::string as_shell_word(const std::string& text) {
-  const auto is_plain = [](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 || std::string_view("/._-:").find(c) != std::string::npos;
-  };
-  if (std::ranges::all_of(text, is_plain)) return text;
-  std::string word = "'";
-  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return word + "'";
-}
-
 Error wrong_host_key(ssh_session session, const Address& address, const std::vector<std::string>& files) {
   std::vector<std::string> commands;
   commands.reserve(files.size());
   for (const std::string& file : files)
-    commands.push_back("ssh-keygen -R " + as_shell_word(address.known_name()) + " -f " + as_shell_word(file));
+    commands.push_back("ssh-keygen -R " + shell_word(address.known_name()) + " -f " + shell_word(file));
   return Error::bad_input(
       address.to_string() + ": wrong host key: the server shows " + fingerprint(session) + ", " + join(files, " and ") +
           (files.size() == 1 ? " has another" : " have another"),
@@ -103,7 +95,7 @@ Error unknown_host_key(ssh_session session, const Address& address) {
   const std::string file = known_hosts_file(address), line = address.known_name() + " " + shown.type + " " + shown.key;
   return Error::bad_input(
       address.to_string() + ": unknown host key " + fingerprint(session) + ", which is not in " + file,
-      "if that is its key, run: echo " + as_shell_word(line) + " >> " + as_shell_word(file));
+      "if that is its key, run: echo " + shell_word(line) + " >> " + shell_word(file));
 }
 
 }  // namespace
