@@ -17,7 +17,7 @@ if(FAULTLINE_TESTS)
   target_link_libraries(test_paths PRIVATE faultline_flags)
   target_compile_definitions(test_paths PRIVATE FL_SOURCE_DIR="${PROJECT_SOURCE_DIR}" FL_BINARY_DIR="${CMAKE_BINARY_DIR}")
   foreach(folder
-      history
+      support/writers history
       checker checker/proof checker/register checker/monitors checker/online checker/txn checker/weak checker/mvcc checker/cumulative
       checker/raft workloads nemesis reports
       adapters/live adapters/live/clock adapters/live/disk adapters/etcd adapters/etcd/conformance

@@ -1,4 +1,4 @@
-// Reading and writing histories: native JSONL, Jepsen's EDN, its log lines and tables, key-value logs, and records of
+// Reading histories: native JSONL, Jepsen's EDN, its log lines and tables, key-value logs, and records of
 // whole operations.
 //
 // A file may be packed with gzip or zstd, be in UTF-16, have a byte-order mark, any line ends, and the colour codes and
@@ -125,14 +125,8 @@ Result<ReadResult> read_history_files(std::span<const std::string> paths, const 
 Result<ReadResult> read_history(std::string_view bytes, const ReadOptions& options = {},
                                 std::string_view name = "history");
 
-struct Written {
-  std::string text;
-  std::vector<std::string> warnings;  // what the format cannot carry, each named once: "times are not written: …"
-};
-// The whole history as a file. read_history(write_history(h, f).text, {f}) gives h back but for what the warnings name.
-// Formats without keys (jepsen-log, jepsen-tsv) write [key value] pairs, to be read with `independent`. The error is
-// bad_input: the format has no way to say an event at all (kv-log and a cas). Records are written as JSON. REQUIRES: format != auto_.
-Result<Written> write_history(const History& history, Format format);
+// The whole history in the native format.
+std::string to_jsonl(const History& history);
 
 // One event as one line of the native format, newline included.
 std::string native_line(EventIndex index, const Event& event);

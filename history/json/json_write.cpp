@@ -121,6 +121,12 @@ std::string to_json(const Value& value) {
   return out;
 }
 
+std::string to_jsonl(const History& history) {
+  std::string out;
+  for (EventIndex i = 0; i < history.size(); ++i) append_native_line(out, i, history.event(i));
+  return out;
+}
+
 std::string native_line(EventIndex index, const Event& event) {
   std::string out;
   append_native_line(out, index, event);

@@ -102,6 +102,4 @@ class Records {
   bool as_written_ = false;  // see Moments
 };
 
-Result<Written> write_records(const History& history);
-
 }  // namespace faultline

@@ -14,6 +14,5 @@ int main(int argc, char** argv) {
                                  .indeterminate = 0.1,
                                  .has_old_ranges = false,
                                  .poll_every = 50};
-  std::cout
-      << write_history(testing::history_of(testing::RandomMvccHistory(shape, 1).events()), Format::jsonl).value().text;
+  std::cout << to_jsonl(testing::history_of(testing::RandomMvccHistory(shape, 1).events()));
 }

@@ -124,9 +124,7 @@ void expect_verdicts_of_timed_orders(std::uint64_t seeds, const std::array<Value
     if (values[0] == Value("") && !stores_empty_text(history)) continue;  // Then it stands for a missing key.
     const bool is_possible = TimedOrders(history).exist();
     ++(is_possible ? valid : invalid);
-    const auto shown = [&] {
-      return "seed " + std::to_string(seed) + "\n" + write_history(history, Format::jsonl).value().text;
-    };
+    const auto shown = [&] { return "seed " + std::to_string(seed) + "\n" + to_jsonl(history); };
     const auto verdict = check(history, "kv", options);
     ASSERT_TRUE(verdict.ok()) << verdict.error().to_string() << shown();
     ASSERT_EQ(searched(verdict.value()), is_possible ? VerdictKind::valid : VerdictKind::invalid) << shown();

@@ -71,7 +71,7 @@ TEST(KvRegister, AgreesWithTheGeneralSearchAndTheVerifier) {
   for (std::uint64_t seed = 0; seed < scaled(2000U); ++seed) {
     Rng rng(seed);
     const History history = random_kv_history(rng);
-    const auto shown = [&] { return write_history(history, Format::jsonl).value().text; };
+    const auto shown = [&] { return to_jsonl(history); };
     CheckOptions options;
     if (rng.chance(0.3)) options.initial = rng.chance(0.5) ? Value("a") : Value(1);
     if (rng.chance(0.2)) options.nil_read = NilRead::unknown;

@@ -1,6 +1,6 @@
 # The readers on arbitrary bytes: replay_test.cpp, built like every other test, repeats the corpora and all findings. In the preset
 # `thorough`, libFuzzer looks for more; clang++ builds it in a project of its own.
-faultline_tests(fuzz DEPENDS history checker nemesis features)
+faultline_tests(fuzz DEPENDS history checker nemesis features PRIVATE history_writers)
 if(NOT FAULTLINE_SANITIZE STREQUAL "thorough")
   return()
 endif()

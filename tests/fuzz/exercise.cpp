@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "fuzz.hpp"
+#include "tests/support/writers/writers.hpp"
 
 namespace faultline::fuzz {
 

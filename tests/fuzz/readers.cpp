@@ -4,6 +4,7 @@
 #include <faultline/rng.hpp>
 
 #include "fuzz.hpp"
+#include "tests/support/writers/writers.hpp"
 
 namespace faultline::fuzz {
 
@@ -64,7 +65,7 @@ void require_both_paths_agree(std::string_view bytes, const Result<ReadResult>& 
 
 // What a killed run leaves of its journal is readable: all whole lines, and the torn one is named.
 void require_recovery(const History& history) {
-  const std::string whole = write_history(history, Format::jsonl).value().text;
+  const std::string whole = to_jsonl(history);
   std::uint64_t mixed = whole.size();
   for (const char c : whole) mixed = mix64(mixed + static_cast<unsigned char>(c));
   const std::string_view left = std::string_view(whole).substr(0, mixed % (whole.size() + 1));

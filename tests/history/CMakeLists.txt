@@ -1,2 +1,2 @@
 find_package(ZLIB REQUIRED)
-faultline_tests(history COMPUTES DEPENDS history PRIVATE ZLIB::ZLIB zstd)
+faultline_tests(history COMPUTES DEPENDS history PRIVATE history_writers ZLIB::ZLIB zstd)

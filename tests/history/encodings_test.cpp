@@ -9,6 +9,7 @@
 
 #include "random_values.hpp"
 #include "support.hpp"
+#include "tests/support/writers/writers.hpp"
 
 namespace faultline {
 namespace {

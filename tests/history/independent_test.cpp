@@ -19,8 +19,7 @@ TEST(IndependentKeys, AreRecognisedAndReadAsWithTheOption) {
         edn_operation("txn", "[4 [[:r :x nil]]]", "[4 [[:r :x 1]]]")}) {
     const ReadResult read = read_ok(text);
     EXPECT_NE(find_remark(read, "independent"), nullptr) << text;
-    EXPECT_EQ(write_history(read.history, Format::jsonl).value().text,
-              write_history(read_ok(text, {.independent = true}).history, Format::jsonl).value().text);
+    EXPECT_EQ(to_jsonl(read.history), to_jsonl(read_ok(text, {.independent = true}).history));
     EXPECT_EQ(read_ok(text, {.fields = {{"key", "key"}}}).history.keys().size(), 1U) << text;
   }
 }

@@ -1,5 +1,6 @@
 // Jepsen's own formats with all their quirks, and key-value logs.
 #include "support.hpp"
+#include "tests/support/writers/writers.hpp"
 
 namespace faultline {
 namespace {

@@ -3,6 +3,7 @@
 #include "random_values.hpp"
 #include "support.hpp"
 #include "tests/support/cases.hpp"
+#include "tests/support/writers/writers.hpp"
 
 namespace faultline {
 namespace {
@@ -61,7 +62,7 @@ TEST(FastJsonl, AgreesWithTheGeneralParserOnRandomHistories) {
     Rng rng(seed);
     const History history = random_history(
         rng, {.functions = {"read", "write", "cas"}, .keys = rng.chance(0.5), .text_keys = rng.chance(0.5)});
-    expect_same(write_history(history, Format::jsonl).value().text);
+    expect_same(to_jsonl(history));
   }
 }
 

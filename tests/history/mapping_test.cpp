@@ -162,9 +162,7 @@ TEST(Mappings, ThatOnlyRenameReadPlainLinesAsTheyReadAnyOther) {
     if (!fast) continue;
     ++readable;
     EXPECT_EQ(fast.value().remarks, slow.value().remarks) << unindented;
-    ASSERT_EQ(write_history(fast.value().history, Format::jsonl).value().text,
-              write_history(slow.value().history, Format::jsonl).value().text)
-        << unindented;
+    ASSERT_EQ(to_jsonl(fast.value().history), to_jsonl(slow.value().history)) << unindented;
   }
   EXPECT_GT(readable, 100);
 }

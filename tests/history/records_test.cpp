@@ -6,6 +6,7 @@
 #include "random_values.hpp"
 #include "support.hpp"
 #include "tests/support/cases.hpp"
+#include "tests/support/writers/writers.hpp"
 
 namespace faultline {
 namespace {

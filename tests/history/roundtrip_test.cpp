@@ -5,6 +5,7 @@
 
 #include "random_values.hpp"
 #include "tests/support/cases.hpp"
+#include "tests/support/writers/writers.hpp"
 
 namespace faultline {
 namespace {

@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "tests/support/corpus.hpp"
+#include "tests/support/writers/writers.hpp"
 
 namespace faultline {
 namespace {

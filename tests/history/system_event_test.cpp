@@ -28,7 +28,7 @@ TEST(SystemEvents, ComeBackFromAHistoryFileAsTheyWereRecorded) {
       {.kind = SystemEvent::Kind::inconclusive, .time = Instant(4s), .what = "Starved."}};
   History history;
   for (const SystemEvent& event : events) ASSERT_TRUE(history.append(to_note(event)).ok());
-  const auto read = read_history(write_history(history, Format::jsonl).value().text, {.format = Format::jsonl});
+  const auto read = read_history(to_jsonl(history), {.format = Format::jsonl});
   ASSERT_TRUE(read.ok()) << read.error().to_string();
   EXPECT_EQ(system_events(read.value().history), events);
 }

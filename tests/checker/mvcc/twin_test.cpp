@@ -152,9 +152,7 @@ Tally compare(const MvccShape& shape, std::uint64_t seeds) {
   Tally tally;
   for (std::uint64_t seed = 0; seed < seeds && !::testing::Test::HasFailure(); ++seed) {
     const History history = damaged_history(shape, seed);
-    const auto told = [&] {
-      return "seed " + std::to_string(seed) + "\n" + write_history(history, Format::jsonl).value().text;
-    };
+    const auto told = [&] { return "seed " + std::to_string(seed) + "\n" + to_jsonl(history); };
     std::int64_t last_foreign = 0;
     for (EventIndex event = 0; shape.has_others && event < history.size(); ++event)
       last_foreign = std::max(last_foreign, highest_revision(history.value(event)));

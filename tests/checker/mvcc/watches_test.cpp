@@ -81,9 +81,7 @@ TEST(MvccWatches, FaithfulOnesAreLegalAndEveryVerdictOnDamagedOnesIsConfirmed) {
     for (std::uint64_t i = 0; i < seed % 3; ++i) damage_responses(responses, log, rng);
     add_polls(events, create, responses, rng);
     const History history = history_of(events);
-    const auto shown = [&] {
-      return "seed " + std::to_string(seed) + "\n" + write_history(history, Format::jsonl).value().text;
-    };
+    const auto shown = [&] { return "seed " + std::to_string(seed) + "\n" + to_jsonl(history); };
     const auto checked = check_and_verify(history, mvcc_model, {});
     ASSERT_TRUE(checked.ok()) << checked.error().to_string() << shown();
     const bool is_refuted = checked.value().verdict.kind == VerdictKind::invalid;

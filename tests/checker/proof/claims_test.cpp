@@ -268,7 +268,7 @@ TEST(Claims, HoldInTheRecordedHistory) {
     if (verdict.anomalies.empty()) continue;
     const Anomaly& anomaly = verdict.anomalies.front();
     SCOPED_TRACE("seed " + std::to_string(seed) + ", " + anomaly.name + ": " + anomaly.sentence + "\n" +
-                 write_history(run.history, Format::jepsen_tsv).value().text);
+                 to_jsonl(run.history));
     const std::string sentence = anomaly.sentence.substr(0, anomaly.sentence.find('.') + 1);
     ++classes[anomaly.name];
     if (anomaly.name == "alternating-values") {

@@ -1,1 +1,1 @@
-faultline_tests(checker_txn COMPUTES DEPENDS checker)
+faultline_tests(checker_txn COMPUTES DEPENDS checker PRIVATE history_writers)

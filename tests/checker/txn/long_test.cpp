@@ -7,6 +7,7 @@
 #include <faultline/rng.hpp>
 
 #include "database.hpp"
+#include "tests/support/writers/writers.hpp"
 
 namespace faultline::test {
 namespace {

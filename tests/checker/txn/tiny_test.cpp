@@ -70,7 +70,7 @@ History tiny_transactions(std::uint64_t seed) {
   return history;
 }
 
-std::string lines_of(const History& history) { return "\n" + write_history(history, Format::jsonl).value().text; }
+std::string lines_of(const History& history) { return "\n" + to_jsonl(history); }
 
 Verification verified_alone(const History& history, const LevelProof& proof) {
   const Verdict verdict{.kind = proof.refutation ? VerdictKind::invalid : VerdictKind::valid,

@@ -20,6 +20,7 @@ add_compile_options(${checks} -fsanitize=fuzzer-no-link)
 add_link_options(${checks})
 
 add_subdirectory("${root}/history" history)
+add_subdirectory("${root}/tests/support/writers" writers)
 
 # Of the larger rooms only what reads files.
 add_library(faultline_fuzz_readers STATIC ../exercise.cpp ../readers.cpp ../certificate.cpp ../schedule.cpp ../settings.cpp choices.cpp
@@ -32,7 +33,7 @@ add_library(faultline_fuzz_readers STATIC ../exercise.cpp ../readers.cpp ../cert
 target_include_directories(faultline_fuzz_readers PUBLIC ${root} ${root}/checker ${root}/workloads ${root}/nemesis
                            ${root}/adapters/cli ${root}/adapters/live ..)
 target_link_libraries(faultline_fuzz_readers PUBLIC faultline::history fmt::fmt nlohmann_json::nlohmann_json
-                      tomlplusplus::tomlplusplus PRIVATE faultline_flags)
+                      tomlplusplus::tomlplusplus PRIVATE faultline_flags history_writers)
 include(${root}/adapters/options/OptionNames.cmake)
 faultline_option_names(faultline_fuzz_readers)
 faultline_batch(faultline_fuzz_readers ${root} BY_DIRECTORY)
@@ -49,7 +50,7 @@ add_library(faultline_fuzz_wire STATIC ../exercise.cpp ../wire.cpp ${formats}
   ${root}/adapters/raft/host/frame.cpp ${root}/adapters/platform/read_file.cpp)
 target_include_directories(faultline_fuzz_wire PUBLIC ${root} .. PRIVATE ${root}/adapters/raft/host ${root}/adapters/raft/kv)
 target_link_libraries(faultline_fuzz_wire PUBLIC faultline::history faultline::raft_core fmt::fmt simdjson::simdjson
-                      Boost::headers ZLIB::ZLIB ${NGHTTP2_LIBRARY} PRIVATE faultline_flags)
+                      Boost::headers ZLIB::ZLIB ${NGHTTP2_LIBRARY} PRIVATE faultline_flags history_writers)
 faultline_batch(faultline_fuzz_wire ${root})
 faultline_optimise(faultline_fuzz_wire 2 standard)
 

@@ -125,12 +125,7 @@ ReportInput simulated_input(const SimResult& result) {
 }
 
 void write_simulation(const RunDirectory& directory, const SimResult& result, ReportInput& input, Console& console) {
-  const auto history = write_history(result.history, Format::jsonl);
-  if (!history) {
-    keep_or_tell(history.error(), input, console);
-  } else {
-    keep_or_tell(write_file(directory.file("history.jsonl"), history.value().text), input, console);
-  }
+  keep_or_tell(write_file(directory.file("history.jsonl"), to_jsonl(result.history)), input, console);
   const ScenarioFile scenario = scenario_of(result, directory.path().parent_path().filename().string());
   Schedule done = result.done;
   for (Decision& decision : done.decisions) decision.fault = action::with_defaults(std::move(decision.fault));

@@ -8,10 +8,10 @@
 #include <iterator>
 #include <set>
 
-#include "bytes/unicode.hpp"
-#include "json/json.hpp"
-#include "records.hpp"
-#include "words.hpp"
+#include "history/bytes/unicode.hpp"
+#include "history/json/json.hpp"
+#include "history/words.hpp"
+#include "writers.hpp"
 
 namespace faultline {
 

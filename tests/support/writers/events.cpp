@@ -7,11 +7,11 @@
 #include <algorithm>
 #include <set>
 
-#include "bytes/unicode.hpp"
-#include "jepsen/edn.hpp"
-#include "json/json.hpp"
-#include "records/records.hpp"
-#include "words.hpp"
+#include "history/bytes/unicode.hpp"
+#include "history/jepsen/edn.hpp"
+#include "history/json/json.hpp"
+#include "history/words.hpp"
+#include "writers.hpp"
 
 namespace faultline {
 
