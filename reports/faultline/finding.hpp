@@ -31,8 +31,7 @@ inline constexpr std::string_view broken_property_class = "broken-property";
 // Where to look for the bug if a follower never catches up, whichever test or fault has shown that.
 inline constexpr std::string_view lag_advice =
     "Look at what the leader sends a follower that is behind. If it has dropped the entries that the follower lacks, "
-    "it "
-    "must send a snapshot.";
+    "it must send a snapshot.";
 
 struct Finding {
   std::string detector;  // its class: "stale-read", "crashed"; of the simulator "I:SMS", "L"
