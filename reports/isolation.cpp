@@ -39,17 +39,17 @@ std::string levels_text(const Isolation& isolation, std::string_view state) {
   return join(named, ", ");
 }
 
-std::string steps_text(const Value& steps) {
+std::string steps_text(const Value& steps, std::size_t difference) {
   if (!steps.is_list()) return show(steps);
   std::vector<std::string> texts;
   for (const Value& step : steps.as_list()) {
     if (!step.is_list() || step.as_list().size() != 3) return show(steps);
     const Value& value = step.as_list()[2];
     const bool is_long = value.is_list() && value.as_list().size() > 3;
-    const std::string shown =
-        is_long           ? "[… " + show(value.as_list().last(2)[0], 20) + " " + show(value.as_list().back(), 20) + "]"
-        : value.is_null() ? "–"
-                          : show(value, 40);
+    const std::string shown = is_long           ? "[… " + show(value.as_list().last(2)[0], 20, difference) + " " +
+                                                      show(value.as_list().back(), 20, difference) + "]"
+                              : value.is_null() ? "–"
+                                                : show(value, 40, difference);
     // Values are small numbers too.
     const Value& key = step.as_list()[1];
     texts.push_back(show_key(step.as_list()[0], 10) + (key.is_integer() ? " k" : " ") + show_key(key, 40) + " " +

@@ -18,6 +18,6 @@ std::vector<LevelRow> level_rows(const Isolation& isolation);
 std::string levels_text(const Isolation& isolation, std::string_view state);
 
 // "r x [1 2], append y 3"
-std::string steps_text(const Value& steps);
+std::string steps_text(const Value& steps, std::size_t difference = 0);
 
 }  // namespace faultline::reports

@@ -82,7 +82,10 @@ std::string spoken(std::string_view text) {
                                                    : outside(in_one_line(text), sentence_limit);
 }
 
-std::string show(const Value& value, std::size_t limit) { return cut(value.to_string(), limit); }
+std::string show(const Value& value, std::size_t limit, std::size_t difference) {
+  if (auto part = around_difference(value, difference, limit)) return std::move(*part);
+  return cut(value.to_string(), limit);
+}
 
 std::string show_key(const Value& key, std::size_t limit) {
   return key.is_string() || key.is_keyword() ? outside(key.as_text(), limit) : show(key, limit);
@@ -112,9 +115,7 @@ std::string lock_text(const Operation& o, bool is_of_a_run) {
 std::string operation_text(const History& history, OperationIndex operation, bool with_key, std::size_t limit,
                            std::size_t difference) {
   const Operation o = history.operation(operation);
-  const auto shown = [&](const Value& value) {
-    return cut(from_difference(value.to_string(), difference, limit), limit);
-  };
+  const auto shown = [&](const Value& value) { return show(value, limit, difference); };
   if (mvcc::is_mvcc_operation(o)) return outside(mvcc::describe(o), limit);
   if (o.f == "txn")
     return cut(steps_text(o.is_ok() && !o.output.is_null() ? o.output : o.input), limit) +

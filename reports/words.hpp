@@ -26,7 +26,7 @@ std::string outside(std::string_view text, std::size_t limit = value_limit);
 // A whole sentence, message or command line: longer, but bounded too.
 std::string spoken(std::string_view text);
 // A value as the checker's sentences write it: text quoted. A key: text bare.
-std::string show(const Value& value, std::size_t limit = value_limit);
+std::string show(const Value& value, std::size_t limit = value_limit, std::size_t difference = 0);
 std::string show_key(const Value& key, std::size_t limit = value_limit);
 
 // An operation without argument whose result is what it saw, so that an absent result is worth showing.

@@ -17,7 +17,7 @@ constexpr std::size_t clip_limit = 200;
 }
 
 std::string shown(const Value& value, std::size_t difference) {
-  return clip(from_difference(value.to_string(), difference, clip_limit), clip_limit);
+  return around_difference(value, difference, clip_limit).value_or(clip(value.to_string(), clip_limit));
 }
 
 std::string bare(const Value& value) {

@@ -9,6 +9,7 @@
 #include <faultline/text.hpp>
 
 #include "excerpt.hpp"
+#include "history/base/difference.hpp"
 #include "judge.hpp"
 
 namespace faultline::txn {
@@ -28,6 +29,7 @@ class Teller {
       }
     }
     cited_.erase(none);
+    difference_ = first_difference(history_, std::vector<OperationIndex>(cited_.begin(), cited_.end()));
     find_writers();
   }
 
@@ -85,7 +87,11 @@ class Teller {
   Id writer_of(Token key, Token value) const {
     return writers_.contains({key, value}) ? writers_.at({key, value}) : none;
   }
-  std::string shown(Token value) const { return clip(reader_.value_of(value).to_string(), 40); }
+  std::string shown(Token token) const {
+    constexpr std::size_t limit = 40;
+    const Value value = reader_.value_of(token);
+    return around_difference(value, difference_, limit).value_or(clip(value.to_string(), limit));
+  }
 
   std::string key_text(Token key) const {
     const Value value = reader_.value_of(key);
@@ -433,6 +439,7 @@ class Teller {
   const History& history_;
   const LevelProof& proof_;
   const Refutation& wrong_;
+  std::size_t difference_ = 0;  // see difference.hpp
   std::set<Id> cited_, introduced_;
   std::set<Token> keys_, keys_with_writers_;
   mutable std::map<Id, std::map<std::pair<Token, bool>, std::vector<Step>>> steps_;  // see steps()

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <optional>
 #include <span>
 #include <string>
 
@@ -22,26 +23,41 @@ inline std::size_t first_difference(const History& history, std::span<const Oper
     if (first.empty()) return void(first = text);
     shared = std::min(shared, static_cast<std::size_t>(std::ranges::mismatch(first, text).in1 - first.begin()));
   };
+  const auto compare_step = [&](const Value& step) {
+    if (!step.is_list() || step.as_list().empty()) return;
+    const Value& value = step.as_list().back();
+    value.is_list() ? void(std::ranges::for_each(value.as_list(), compare)) : compare(value);
+  };
   for (const OperationIndex index : operations) {
     if (index >= history.operation_count()) continue;
     const Operation operation = history.operation(index);
-    if (operation.f == "cas" && operation.input.is_pair()) {
-      std::ranges::for_each(operation.input.as_list(), compare);
-    } else {
-      compare(operation.input);
-      compare(operation.output);
+    for (const Value* value : {&operation.input, &operation.output}) {
+      if (operation.f == "cas" && value->is_pair()) {
+        std::ranges::for_each(value->as_list(), compare);
+      } else if (operation.f == "txn" && value->is_list()) {
+        std::ranges::for_each(value->as_list(), compare_step);
+      } else {
+        compare(*value);
+      }
     }
   }
   return shared == std::string::npos ? 0 : shared;
 }
 
-// The text from a little before `difference`, behind an ellipsis, if clipping it to `limit` would hide that place.
-inline std::string from_difference(std::string text, std::size_t difference, std::size_t limit) {
+// "…er: 2, na… (300 bytes)": the text around `difference`, if clipping the value to `limit` would hide that place.
+inline std::optional<std::string> around_difference(const Value& value, std::size_t difference, std::size_t limit) {
   constexpr std::size_t most_context = 24, least_shown = 4;
-  if (text.size() <= limit || difference + least_shown <= limit || difference > text.size()) return text;
-  std::size_t start = difference - std::min({most_context, limit / 2, difference});
-  while (start > 0 && (static_cast<unsigned char>(text[start]) & 0xc0U) == 0x80) --start;
-  return "…" + text.substr(start);
+  if (difference + least_shown <= limit) return std::nullopt;
+  const std::string text = value.to_string();
+  if (text.size() <= limit || difference > text.size()) return std::nullopt;
+  const auto character_at = [&text](std::size_t at) {
+    while (at > 0 && at < text.size() && (static_cast<unsigned char>(text[at]) & 0xc0U) == 0x80) --at;
+    return std::min(at, text.size());
+  };
+  const std::size_t context = std::min(most_context, limit / 2);
+  const std::size_t start = character_at(difference - context), end = character_at(difference + context);
+  return "…" + text.substr(start, end - start) + (end < text.size() ? "…" : "") + " (" + std::to_string(text.size()) +
+         " bytes)";
 }
 
 }  // namespace faultline

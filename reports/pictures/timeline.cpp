@@ -91,7 +91,7 @@ class Layout {
     std::set<Instant> moments;
     for (const OperationIndex o : operations_) {
       for (const EventIndex e : {history_.invoked(o), history_.completed(o)}) {
-        if (e == none) continue;
+        if (e == none || (!ends(o) && e == history_.completed(o) && history_.time(e) == no_time)) continue;
         t_.timed = t_.timed && history_.time(e) != no_time;
         moments.insert(history_.time(e));
       }

@@ -123,6 +123,9 @@ class WaitFinder {
                           (!was_answered(history_, request) || between(since_, asked_) >= shortest_outage);
     end_wait_if_clients_stopped(
         event, is_retry ? std::max<Duration>(ordinary_pause_, std::chrono::seconds(1)) : ordinary_pause_);
+    if (unserved_since_ == no_time || between(last_sent(), history_.time(event)) > longest_silence)
+      begin_unserved_time(event);
+    ++unanswered_;
     asked_ = history_.time(event);
     if (since_ == no_time || (reads_insist_on_other_nodes() && was_answered(history_, request))) since_ = asked_;
     ++sent_;
@@ -133,16 +136,39 @@ class WaitFinder {
   void see_answer(EventIndex event, OperationIndex request) {
     end_wait_if_clients_stopped(event, ordinary_pause_);
     const Instant now = history_.time(event);
+    if (was_held_with_others(event, request)) {
+      while (!found_.unusual.empty() && found_.unusual.back().from >= unserved_since_) found_.unusual.pop_back();
+      since_ = unserved_since_;
+    }
     if (since_ != no_time) end_wait(now, false);
+    unserved_since_ = no_time;
     if (const Duration pause = between(answered_, now); answered_ != no_time && pause < ordinary_pause_)
       served_ += std::max(pause, Duration());
     answered_ = now;
     ++answers_;
     newest_answered_ = std::max(newest_answered_, request);
-    if (last_request() > newest_answered_) since_ = asked_ = now;
+    if (last_request() > newest_answered_) {
+      since_ = asked_ = now;
+      begin_unserved_time(event);
+    }
     last_answer_ = event;
     is_answerer_asked_ = since_ != no_time && went_to_answerer(last_request());
     has_only_addressed_reads_ = since_ == no_time || is_addressed_read(last_request());
+  }
+
+  void begin_unserved_time(EventIndex event) {
+    unserved_since_ = history_.time(event);
+    unserved_event_ = event;
+    unanswered_ = 0;
+  }
+
+  // Clients may seem to have stopped asking while some of them wait. If the next answer is a late one too, they had not.
+  [[nodiscard]] bool was_held_with_others(EventIndex answer, OperationIndex request) const {
+    constexpr std::size_t fewest_requests = 3;
+    const Duration took = between(history_.time(history_.invoked(request)), history_.time(answer));
+    if (unserved_since_ == no_time || unanswered_ < fewest_requests || took <= ordinary_pause_) return false;
+    const auto ends_it = [this](EventIndex event) { return ends_workload(history_, event); };
+    return std::ranges::none_of(std::views::iota(unserved_event_, answer), ends_it);
   }
 
   void see_failure(EventIndex event) {
@@ -256,6 +282,11 @@ class WaitFinder {
   std::optional<EventIndex> workload_end_;  // the last healing, once it has been looked for
   std::int64_t answers_ = 0;
   Duration served_{};  // the time in which answers came at their usual pace
+
+  // Since the last answer, or since the last long silence, whether or not most clients were waiting.
+  Instant unserved_since_ = no_time;
+  EventIndex unserved_event_ = 0;
+  std::size_t unanswered_ = 0;
 
   // The current wait.
   Instant since_ = no_time;

@@ -34,6 +34,8 @@ struct RequestWait {
 };
 
 inline constexpr Duration shortest_outage = std::chrono::milliseconds(500);
+// Clients that send nothing for this long are not waiting for the cluster.
+inline constexpr Duration longest_silence = std::chrono::seconds(2);
 
 struct RequestWaits {
   // Those that lasted for half a second, and twenty times as long as is usual between two answers. In order of time.

@@ -21,8 +21,6 @@ namespace {
 
 // No more faults than this are in force at once, except in a file that was made to be slow.
 constexpr std::size_t most_overlapping_faults = 256;
-// Clients that send nothing for this long are not waiting for the cluster.
-constexpr Duration longest_silence = std::chrono::seconds(2);
 
 Instant time_of_event(const History& history, EventIndex event) {
   return event == none ? no_time : history.time(event);
@@ -108,7 +106,8 @@ Involvement involvement_of(const FaultAccount& fault, const Outage& outage, std:
 
 // A change before the outage counts most, then a fault that can explain it, and then its timing.
 auto likelihood_of(const FaultBand& band, Involvement involvement) {
-  return std::tuple(involvement > Involvement::in_force, can_stop_service(band), involvement, takes_node_away(band));
+  return std::tuple(std::min(involvement, Involvement::just_ended), can_stop_service(band), involvement,
+                    takes_node_away(band));
 }
 
 // The faults other than its cause that were in force when it began.
@@ -169,8 +168,7 @@ void add_cause(Outage& outage, const RunAccount& account) {
 
 std::vector<Outage> outages_in(const RequestWaits& waits, bool of_reads, const RunAccount& account) {
   std::vector<Outage> outages;
-  for (const RequestWait& wait : waits.unusual)
-    add_cause(outages.emplace_back(Outage{wait, of_reads}), account);
+  for (const RequestWait& wait : waits.unusual) add_cause(outages.emplace_back(Outage{wait, of_reads}), account);
   std::ranges::stable_sort(outages, std::greater(), &Outage::lasted);
   return outages;
 }

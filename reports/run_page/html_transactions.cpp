@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "history/base/difference.hpp"
 #include "html/html_parts.hpp"
 #include "isolation.hpp"
 #include "words.hpp"
@@ -81,7 +82,8 @@ class CyclePicture {
                  right = operation.is_open() ? width_ - gutter_ : x_of(operation.completed);
     const auto room = static_cast<std::size_t>((width_ - 2 * gutter_) / character);
     const std::string node = node_text(history_, txn),
-                      steps = steps_text(operation.is_ok() ? operation.output : operation.input);
+                      steps = steps_text(operation.is_ok() ? operation.output : operation.input,
+                                         first_difference(history_, anomaly_.core));
     const char* fate = operation.is_ok() ? "" : operation.is_open() ? " · outcome unknown" : " · failed";
     html_
         .open("g", {{"class", txn == anomaly_.culprit ? "bad"

@@ -39,7 +39,8 @@ const texts = (page, selector) => page.locator(selector).allTextContents();
 
 async function search(page, key) {
   await page.click('.tabs a[href="#history"]');
-  await page.locator('.lanes').press('/');
+  await page.waitForSelector('#history.shown');
+  await page.keyboard.press('/');
   await page.keyboard.type(key);
   await page.keyboard.press('Enter');
   return page.locator('.keys [aria-pressed=true] bdi').innerText();
@@ -66,6 +67,12 @@ await test('long values are shown where they differ, and the state cites the wri
     assert.match((await texts(page, 'svg.wide g.bad text')).join(), /old/);
     assert.match(await page.innerText('.candidates .why'), /expects …[^…]*old.* finds …[^…]*new.*\(line 4\)$/);
   }));
+
+await test('so are the long values of transactions, with their true size', () => reading(pageOf('long-txn', [
+  [0, 1, 0, 'txn', [['w', 'x', document('old')]]], [2, 3, 1, 'txn', [['w', 'x', document('new')]]],
+  [4, 5, 2, 'txn', [['r', 'x', null]], [['r', 'x', document('old')]]]]), async page => {
+  assert.match(await page.innerText('.sentence'), /…[^…]*old[^…]*… \(525 bytes\)/);
+}));
 
 const keys = Array.from({length: 120}, (_, i) => [10 * i, 10 * i + 1, 'dave', 'write', i]);
 const manyKeys = pageOf('keys', [...keys, ...staleRead(1, 2, 605)], i => i < keys.length ? `k${i}` : 'k71x');

@@ -198,6 +198,24 @@ TEST_F(Account, AnOutageThatNoFaultPrecedesIsBlamedOnAnElectionOrOnNothing) {
             Sentences{"No write succeeded for 2 s after an election began, and the clock of n1 was skewed."});
 }
 
+TEST_F(Account, AnOutageRightAfterAStepOfAClockIsNotBlamedOnAnEarlierHealing) {
+  fault("pause", "n3", 500, 2000);
+  fault("clock", "n1", 3980, 9000);
+  serve(0, 4000);
+  refuse(4000, 6000);
+  serve(6000, 7000);
+  EXPECT_EQ(account().outages.at(0).fault, 1U);
+}
+
+TEST_F(Account, AnOutageIsWholeAlthoughMostClientsKeepReading) {
+  serve(0, 1000);
+  for (int ms = 5; ms < 4000; ms += 10) request(20 + ms / 10 % 9, ms, ms + 2, EventType::ok, "read");
+  for (const auto& [client, sent] : {std::pair(0, 1000), {1, 1200}, {2, 2200}})
+    request(client, sent, 3200, EventType::ok);
+  serve(3210, 4000);
+  EXPECT_EQ(sentences(), Sentences{"No write succeeded for 2.2 s."});
+}
+
 TEST_F(Account, AFaultThatBeginsDuringAnOutageIsNotNamed) {
   fault("pause", "n1", 1000, 5000);
   fault("kill", "n3", 1500, 3000);

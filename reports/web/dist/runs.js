@@ -29,9 +29,9 @@
       ${e!=="good"&&t.reason?d`<p class="soft"><bdi>${t.reason}</bdi></p>`:""}</th>
     <td><bdi>${t.target??""}</bdi></td><td><bdi>${t.workload??""}</bdi></td>
     <td>${D(t).length===0?"":d`<bdi class="faults">${D(t).join(", ")}</bdi>`}</td>
-    <td class="num">${t.operations===null?"":w(t.operations)}</td>
+    <td class="num" data-label="operations">${t.operations===null?"":w(t.operations)}</td>
     <td class="num">${t.seconds===null?"":B(t.seconds*1e9)}</td>
-    <td class="num">${t.seed??""}</td><td class="when">${(t.utc??"").replace(" UTC","")}</td>
+    <td class="num" data-label="seed">${t.seed??""}</td><td class="when">${(t.utc??"").replace(" UTC","")}</td>
     <td class="files"><details><summary>${Ie(t.files.length,"file")}</summary>${t.files.filter(s=>s!=="report.html").map((s,r)=>d`${r>0?" ":""}<a key=${s} href=${F(t.path,s)}>${s}</a>`)}
       ${t.path===""?"":d` <a href=${"/zip/"+t.path.split("/").map(encodeURIComponent).join("/")+".zip"}>zip</a>`}</details></td></tr>`}function rt(t){let e=o=>f.sort===o?f.down?" ↓":" ↑":"",n=t.length-Math.min(t.length,_e);return d`<section aria-labelledby="runs"><h2 id="runs">Runs <span class="more">· ${w(t.length)} of ${w(f.list?.runs.length??0)}; choose two to compare them</span></h2>
     <div class="table" tabindex="0" role="group" aria-labelledby="runs"><table class="runs"><thead><tr><th scope="col"><span class="visually-hidden">compare</span></th>

@@ -277,7 +277,7 @@ export class Lanes {
     const every = Math.max(1, Math.ceil(11 / this.rowHeight)), lanes = this.d.header.lanes, rows = this.pyramid.rows;
     for (let row = 0; row < rows; row += every) {
       const name = this.d.laneNames[Math.floor(row * lanes / rows)]!;
-      c.fillText(clip(name, 10), gutter - 6, this.top + (row + 0.5) * this.rowHeight);
+      c.fillText(name.length > 10 ? `…${name.slice(-9)}` : name, gutter - 6, this.top + (row + 0.5) * this.rowHeight);
     }
   }
 

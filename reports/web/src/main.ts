@@ -235,6 +235,10 @@ class Page {
   private listen(): void {
     const {focus, canvas, overview} = this.place;
     focus.addEventListener('keydown', event => this.key(event));
+    document.addEventListener('keydown', event => {
+      const isFree = event.target === document.body || event.target instanceof HTMLAnchorElement || (event.target as Element).matches('.tab');
+      if (event.key === '/' && isFree && document.querySelector('#history.shown')) this.key(event);
+    });
     this.place.table.addEventListener('keydown', event => { if (/^[jk/?]$/.test(event.key)) this.key(event); });
     const spot = (event: MouseEvent, on: HTMLElement) => {
       const box = on.getBoundingClientRect();

@@ -217,9 +217,9 @@ function row(run: Run): VNode {
       ${t !== 'good' && run.reason ? html`<p class="soft"><bdi>${run.reason}</bdi></p>` : ''}</th>
     <td><bdi>${run.target ?? ''}</bdi></td><td><bdi>${run.workload ?? ''}</bdi></td>
     <td>${faultsOf(run).length === 0 ? '' : html`<bdi class="faults">${faultsOf(run).join(', ')}</bdi>`}</td>
-    <td class="num">${run.operations === null ? '' : grouped(run.operations)}</td>
+    <td class="num" data-label="operations">${run.operations === null ? '' : grouped(run.operations)}</td>
     <td class="num">${run.seconds === null ? '' : duration(run.seconds * 1e9)}</td>
-    <td class="num">${run.seed ?? ''}</td><td class="when">${(run.utc ?? '').replace(' UTC', '')}</td>
+    <td class="num" data-label="seed">${run.seed ?? ''}</td><td class="when">${(run.utc ?? '').replace(' UTC', '')}</td>
     <td class="files"><details><summary>${counted(run.files.length, 'file')}</summary>${run.files.filter(file => file !== 'report.html').map((file, i) => html`${i > 0 ? ' ' : ''}<a key=${file} href=${place(run.path, file)}>${file}</a>`)}
       ${run.path === '' ? '' : html` <a href=${'/zip/' + run.path.split('/').map(encodeURIComponent).join('/') + '.zip'}>zip</a>`}</details></td></tr>`;
 }
