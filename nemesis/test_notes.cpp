@@ -16,7 +16,8 @@ constexpr std::array<std::string_view, 3> phase_words{"preparation", "decisive",
 TestResult test_result_in(const Value& fields) {
   TestResult result{.detail = stored_fields::as_string(fields.get("detail")),
                     .is_refused = fields.get("refused") == Value(true),
-                    .has_lease = fields.get("lease") == Value(true)};
+                    .has_lease = fields.get("lease") == Value(true),
+                    .seems_broken = fields.get("seems_broken") == Value(true)};
   const auto* const word = std::ranges::find(reach_words, stored_fields::as_string(fields.get("reach")));
   if (word != reach_words.end()) result.reach = static_cast<TestResult::Reach>(word - reach_words.begin());
   return result;
@@ -66,6 +67,7 @@ Event test_result_note(const TestResult& result) {
   std::vector<Value::Entry> fields{{"reach", reach}, {"detail", result.detail}};
   if (result.is_refused) fields.emplace_back("refused", true);
   if (result.has_lease) fields.emplace_back("lease", true);
+  if (result.seems_broken) fields.emplace_back("seems_broken", true);
   return note_of("test-result", Value::map(std::move(fields)));
 }
 

@@ -25,9 +25,10 @@ struct StrikeRecord {
 struct TestResult {
   enum class Reach : std::uint8_t { reached, missed, inapplicable };
   Reach reach = Reach::missed;
-  std::string detail = {};  // the step that was missed, or why the variant does not apply to this system
-  bool is_refused = false;  // The system has turned that step down, and `detail` quotes its answer.
-  bool has_lease = false;   // It does not apply because reads were seen to depend on the clock.
+  std::string detail = {};    // the step that was missed, or why the variant does not apply to this system
+  bool is_refused = false;    // The system has turned that step down, and `detail` quotes its answer.
+  bool has_lease = false;     // It does not apply because reads were seen to depend on the clock.
+  bool seems_broken = false;  // It was missed because the system did what the rule forbids, although no harm showed.
 };
 // The parts of a test, in their order. Only harm in the second can be that of its rule.
 enum class TestPhase : std::uint8_t {

@@ -210,7 +210,10 @@ std::string SuiteReport::advice_for(const SuiteProblem& problem) const {
   const CampaignFinding* finding = finding_of(problem);
   // A follower can fall behind in any story, and only a test about recovery knows more about why it stays there.
   const bool is_about_recovery = test != nullptr && std::ranges::contains(test->failure_kinds, "stalled");
-  if (finding != nullptr && finding_kind(*finding) == "lag" && !is_about_recovery) return std::string(lag_advice);
+  const std::string_view kind = finding == nullptr ? "" : finding_kind(*finding);
+  // Without positions in the status, a follower that is behind shows as a node that serves nothing.
+  const bool is_behind = kind == "lag" || (kind == "stalled" && problem.id == "snapshot-install");
+  if (is_behind && !is_about_recovery) return std::string(lag_advice);
   return test == nullptr ? "" : rule_line(test->title, test->source, test->advice);
 }
 

@@ -123,7 +123,7 @@ std::vector<Finding> read_findings(std::string_view verdict_json) { return read_
 Result<void> keep_findings_named(RunOutcome& outcome, std::string_view name) {
   std::string names;
   for (const Finding& finding : outcome.findings)
-    names += (names.empty() ? "" : ", ") + reports::shell_word(reports::harmless(finding_name(finding)));
+    names += (names.empty() ? "" : ", ") + shell_word(reports::harmless(finding_name(finding)));
   // A class can be the cause of one finding and the class of others.
   const bool is_cause = std::ranges::count(outcome.findings, name, &Finding::cause) > 0;
   std::erase_if(outcome.findings, [&](const Finding& finding) {

@@ -1,5 +1,6 @@
 // The one outcome of a run, and what it calls lost.
 #include <faultline/checker.hpp>
+#include <faultline/identity.hpp>
 #include <faultline/outcome.hpp>
 
 #include <gtest/gtest.h>

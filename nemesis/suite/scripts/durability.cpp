@@ -231,6 +231,7 @@ Topic durability_tests() {
        .advice = "Look at whether recovery cuts a torn tail off the file before it appends.",
        .variants = {"leader", "plain"},
        .script = torn_write,
+       .harms = {Harm::wrong_data, Harm::crash, Harm::lag, Harm::lost_term},
        .relies_on = {"synced-write"},
        .has_telling_control = true},
       {.name = "crash-point",

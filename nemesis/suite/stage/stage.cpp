@@ -184,7 +184,9 @@ void Stage::conclude_by_facts(bool is_control) {
     doubt(fmt::format("it was not seen that {}", text_of(fact)));
   }
   doubt(calibration_.bypass);
-  conclude({state_.doubt.empty() ? Reach::reached : Reach::missed, state_.doubt});
+  conclude({.reach = state_.doubt.empty() ? Reach::reached : Reach::missed,
+            .detail = state_.doubt,
+            .seems_broken = state_.seems_broken});
 }
 
 // Under the gate nothing is owed, because its rules may be what keeps the group from working.

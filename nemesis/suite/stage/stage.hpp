@@ -97,6 +97,7 @@ struct TestState {
   std::vector<RaftSituationId> situations;  // One of them has to be met from the first decisive step on.
   RaftSituationTally tally_at_decisive_step{};
   std::string doubt;
+  bool seems_broken = false;  // see TestResult
   composed::TestResult result;
 };
 

@@ -220,8 +220,9 @@ void Scenario::while_clients_wait(const Node& deposed, const std::function<void(
 
 void Scenario::expect_no_acknowledgement() {
   add([](Stage& stage) {
-    if (stage.state().waiting_clients->acknowledged > 0)
-      stage.doubt("a write was acknowledged without a majority, but no harm showed");
+    if (stage.state().waiting_clients->acknowledged == 0) return;
+    stage.doubt("a write was acknowledged without a majority, but no harm showed");
+    stage.state().seems_broken = true;
   });
 }
 

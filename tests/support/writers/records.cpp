@@ -10,6 +10,7 @@
 
 #include "history/bytes/unicode.hpp"
 #include "history/json/json.hpp"
+#include "history/records/records.hpp"
 #include "history/words.hpp"
 #include "writers.hpp"
 

@@ -58,8 +58,11 @@ void add_results(SuiteCase& one, const std::vector<composed::TestResult>& result
     one.lack = results.front().detail.empty() ? "the system does not allow it" : results.front().detail;
     one.has_lease = results.front().has_lease;
   } else {
+    // The other variants of a test must not pass it while this one suggests that its rule is broken.
+    const auto suspicious = std::ranges::find(results, true, &composed::TestResult::seems_broken);
+    one.is_undecided = suspicious != results.end();
     ++one.misses;
-    one.missed_step = results.front().detail;
+    one.missed_step = (one.is_undecided ? *suspicious : results.front()).detail;
   }
 }
 

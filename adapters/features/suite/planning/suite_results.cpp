@@ -107,8 +107,8 @@ std::string why_unexplained(const FoundProblem& problem) {
                          one.fits_rule(*problem.incident) ? "not after the step that tests the rule"
                                                           : "is not what that rule prevents");
     case snapshots:
-      return fmt::format("No test explains it: it came during {}, which was then played with{}.", one.name(),
-                         settings_text(one.rare_snapshots));
+      return fmt::format("No test explains it: it came during {}. To get past it, that was played again with{}.",
+                         one.name(), settings_text(one.rare_snapshots));
     case fitting: break;
   }
   if (one.blame == Blame::suspected)

@@ -18,6 +18,7 @@ using reports::SuiteState;
 enum class Behaviour : std::uint8_t {
   passes,
   misses,
+  seems_broken,
   is_skipped,
   does_not_apply,
   is_not_audited,
@@ -102,6 +103,8 @@ struct FakeSuite {
       if (behaviour == fails_at_restart || behaviour == fails_early) behaviour = fails;
       if (behaviour == misses)
         played.episodes.back().test_result = {composed::TestResult::Reach::missed, "n1 did not win"};
+      if (behaviour == seems_broken)
+        played.episodes.back().test_result = {.detail = "no harm showed", .seems_broken = true};
       if (behaviour == is_skipped)
         played.episodes.back().test_result = {composed::TestResult::Reach::inapplicable, "no role"};
       if (behaviour == does_not_apply)

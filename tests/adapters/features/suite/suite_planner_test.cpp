@@ -364,6 +364,16 @@ TEST(Suite, AFollowerThatStaysBehindFailsTheTestOfSnapshotsAlthoughItsControlWou
   EXPECT_EQ(fake.test("shorter-log").state(), SuiteState::passed);
 }
 
+TEST(Suite, AVariantThatSeemsToBreakTheRuleCostsItsTestTheTick) {
+  FakeSuite fake;
+  const auto is_repeated = [](const ComposedEpisode& one) {
+    return one.test == "lone-write" && one.variant == "same-value";
+  };
+  EXPECT_EQ(fake.play([&](const auto& one) { return is_repeated(one) ? Behaviour::seems_broken : Behaviour::passes; }),
+            2);
+  EXPECT_EQ(fake.test("lone-write").note(), "not tested: no harm showed");
+}
+
 TEST(Suite, ANewProblemComesBeforeAKnownOneWhichCannotHideIt) {
   FakeSuite fake{.finding_id = [](const auto& one) { return one.test; }, .known_ids = {"shorter-log"}};
   EXPECT_EQ(fake.play(with(Behaviour::fails, {"shorter-log", "figure-8"})), 1);
