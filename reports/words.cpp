@@ -11,8 +11,8 @@
 #include <cmath>
 #include <utility>
 
-#include "history/base/difference.hpp"
 #include "history/base/phrases.hpp"
+#include "history/difference.hpp"
 #include "history/mvcc/operations.hpp"
 
 namespace faultline::reports {

@@ -9,7 +9,7 @@
 #include <faultline/text.hpp>
 
 #include "explain/classes/classify.hpp"
-#include "history/base/difference.hpp"
+#include "history/difference.hpp"
 #include "models/words.hpp"
 #include "original.hpp"
 #include "recording.hpp"

@@ -7,7 +7,7 @@
 #include <faultline/client_names.hpp>
 #include <faultline/text.hpp>
 
-#include "history/base/difference.hpp"
+#include "history/difference.hpp"
 #include "models/plain.hpp"
 
 namespace faultline {

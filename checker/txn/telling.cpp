@@ -9,7 +9,7 @@
 #include <faultline/text.hpp>
 
 #include "excerpt.hpp"
-#include "history/base/difference.hpp"
+#include "history/difference.hpp"
 #include "judge.hpp"
 
 namespace faultline::txn {

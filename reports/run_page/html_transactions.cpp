@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "history/base/difference.hpp"
+#include "history/difference.hpp"
 #include "html/html_parts.hpp"
 #include "isolation.hpp"
 #include "words.hpp"

@@ -78,6 +78,7 @@ void Scenario::cut_power_during_writes(const Node& node, const Node& leader, con
     stage.sleep(stage.elections(0.08));
     const auto writes = std::make_shared<std::shared_ptr<composed::Receipt>>();
     stage.then([=, &stage] { *writes = stage.send_writes(*leader, count, composed::ClientRequest::Effort::if_free); });
+    stage.sleep(stage.elections(0.02));  // They count only once they are sent.
     stage.state().absences[*node] = stage.inject(loss);
     stage.then([=, &stage] {
       stage.tell(

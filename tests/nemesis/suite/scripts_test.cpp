@@ -123,7 +123,7 @@ TEST(SuiteScripts, ARestartIsNotTheDecisiveFactOfAPowerLoss) {
   EXPECT_EQ(detail_of("torn-write", "rolled_back_pages"),
             "it was not seen that a node read a file that a power loss had torn");
   EXPECT_EQ(detail_of("torn-write", "torn_files"),
-            "the power losses tore only files that n1 did not read when it started");
+            "the power losses tore only files that n2 did not read when it started");
   EXPECT_EQ(detail_of("synced-write", "killed"), "it was not seen that the node lost power while it stored a write");
   // With the fact, the only objection is that this cluster ignores the gate.
   EXPECT_TRUE(detail_of("synced-write", "held_syncs").starts_with("a write reached n1 past the gate"));

@@ -10,6 +10,13 @@ bool may_cover(const FoundProblem& problem, const Incident& incident) {
   return incident.is_known || !problem.incident->is_known;
 }
 
+// Every run checks the rules, so one that it did not break does not explain its harm.
+bool may_explain(const FoundProblem& problem, const Incident& incident) {
+  if (!problem.harms.contains(*incident.harm)) return false;
+  const auto is_of_problem = [&problem](const std::string& finding) { return problem.findings.contains(finding); };
+  return !problem.violation || std::ranges::any_of(incident.all_findings, is_of_problem);
+}
+
 bool is_of_final_restart(const Incident& incident) {
   return incident.circumstance == Incident::Circumstance::restart ||
          incident.circumstance == Incident::Circumstance::power_loss;
@@ -157,18 +164,6 @@ bool Problems::is_spared(const SuiteCase& one) const {
   });
 }
 
-// Every run checks the rules. One that it did not break explains neither another rule nor a follower that stands still.
-bool Problems::may_explain(const FoundProblem& problem, const Incident& incident) const {
-  if (!problem.harms.contains(*incident.harm)) return false;
-  const bool needs_same_run = incident.harm == suite::Harm::lag || is_of_broken_rule(incident);
-  const auto is_of_problem = [&problem](const std::string& finding) { return problem.findings.contains(finding); };
-  return !problem.violation || !needs_same_run || std::ranges::any_of(incident.all_findings, is_of_problem);
-}
-
-bool Problems::is_of_broken_rule(const Incident& incident) const {
-  return std::ranges::any_of(rules_, [&](const BrokenRule& rule) { return rule.findings.contains(incident.finding); });
-}
-
 const FoundProblem* Problems::failed_premise(const suite::Test& test, const SuiteCase& one) const {
   const FoundProblem* basic = failed_basic(one);
   if (basic != nullptr && is_spared(one)) return basic;
@@ -290,8 +285,9 @@ const FoundProblem* Problems::problem_with(const Incident& incident) const {
     // Restarts that are known to be broken are avoided, so they cannot be behind the harm of another case.
     const bool is_avoided = problem.test != nullptr && (problem.test->proves == suite::Basic::restart ||
                                                         problem.test->proves == suite::Basic::power_loss);
-    return problem.findings.contains(incident.finding) && may_cover(problem, incident) &&
-           (!is_avoided || is_of_broken_rule(incident));
+    const bool is_of_rule =
+        std::ranges::any_of(rules_, [&](const BrokenRule& rule) { return rule.findings.contains(incident.finding); });
+    return problem.findings.contains(incident.finding) && may_cover(problem, incident) && (!is_avoided || is_of_rule);
   });
   return same == problems_.end() ? nullptr : &*same;
 }

@@ -41,8 +41,6 @@ class Problems {
  private:
   [[nodiscard]] const FoundProblem* failed_premise(const suite::Test& test, const SuiteCase& one) const;
   [[nodiscard]] const FoundProblem* failed_basic(const SuiteCase& one) const;
-  [[nodiscard]] bool may_explain(const FoundProblem& problem, const Incident& incident) const;
-  [[nodiscard]] bool is_of_broken_rule(const Incident& incident) const;
   [[nodiscard]] bool is_spared(const SuiteCase& one) const;
   [[nodiscard]] const FoundProblem* problem_with(const Incident& incident) const;
   void add_failure(const suite::Test& test, const SuiteCase& one);
