@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <utility>
 
 #include "reports/run/run_account.hpp"
 
@@ -24,6 +25,20 @@ std::vector<Instant> successful_writes(const History& history) {
       times.push_back(history.time(event));
   }
   return times;
+}
+
+// A client that keeps reading while all that would write are stuck says nothing of whether writes would be served.
+bool were_clients_asking(const History& history, Instant from, Instant to) {
+  bool has_read = false, has_paused = false;
+  Instant sent = from;
+  for (EventIndex event = 0; event < history.size(); ++event) {
+    const Instant time = history.time(event);
+    if (time <= from || time >= to) continue;
+    has_read = has_read || (history.type(event) == EventType::ok && time > from + 100ms && time < to - 100ms);
+    if (history.type(event) == EventType::invoke && history.functions()[history.function(event)] == "write")
+      has_paused = time - std::exchange(sent, time) > 250ms || has_paused;
+  }
+  return !has_read || (!has_paused && to - sent <= 250ms);
 }
 
 void expect_true_cause(const Outage& outage, const reports::RunAccount& account) {
@@ -61,6 +76,7 @@ std::size_t compare_outages(std::uint64_t seed) {
   std::size_t gaps = 0;
   for (const auto [last, next] : successes | std::views::pairwise) {
     if (next - last < 900ms || next > Instant(workload) || successes.size() < 100) continue;
+    if (!were_clients_asking(result.history, last, next)) continue;
     ++gaps;
     std::vector<Duration> lengths;
     for (const Outage& outage : outages) {
