@@ -138,7 +138,7 @@ class WaitFinder {
     const Instant now = history_.time(event);
     if (was_held_with_others(event, request)) {
       while (!found_.unusual.empty() && found_.unusual.back().from >= unserved_since_) found_.unusual.pop_back();
-      since_ = unserved_since_;
+      if (since_ == no_time || since_ > unserved_since_) since_ = unserved_since_;
     }
     if (since_ != no_time) end_wait(now, false);
     unserved_since_ = no_time;

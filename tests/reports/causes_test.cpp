@@ -28,6 +28,15 @@ class ScriptedCluster {
     event.time = now_;
     return record(to_note(event));
   }
+  ScriptedCluster& observe_at(Instant time, SystemEvent event) {
+    event.time = time;
+    return record(to_note(event));
+  }
+  // A write that succeeds only after a wait.
+  ScriptedCluster& hang(const char* node) {
+    record(Event{.type = EventType::invoke, .process = 9, .f = "write", .value = 9}.with("node", node)).wait();
+    return record({.type = EventType::ok, .process = 9, .f = "write", .value = 9});
+  }
   ScriptedCluster& begin_episode() {
     return record({.type = EventType::info, .process = nemesis_process, .f = "episode"});
   }
@@ -164,6 +173,36 @@ TEST(ClockSkews, AreNamedInTheSentenceAndTheAdviceButNotInTheCause) {
   EXPECT_TRUE(has_words(render_markdown(cluster.report()), "clock -1 h on n1"));
   for (const std::string& text : {render_terminal(cluster.report(), {}), render_markdown(cluster.report())})
     EXPECT_TRUE(has_words(text, "takes its time from the wall clock")) << text;
+}
+
+TEST(Circumstances, ANodeIsCalledByItsRecordedRole) {
+  ScriptedCluster cluster;
+  cluster.write("n1", 1).status("n2", "candidate", 2).wait().write("n1", 2).read("n2", 1).read_everywhere(2);
+  EXPECT_TRUE(cluster.sentence().starts_with("n2 answered as a candidate.")) << cluster.sentence();
+}
+
+TEST(Circumstances, AWrongReadBeforeTheFirstFaultSaysSo) {
+  ScriptedCluster early, late;
+  late.restart({"n3"}, 1).wait();
+  for (ScriptedCluster* cluster : {&early, &late}) {
+    ReportInput input = cluster->write("n1", 1).write("n1", 2).read("n2", 1).read_everywhere(2).report();
+    input.run = RunInfo{.nemesis = {"kill"}};
+    EXPECT_EQ(has_words(render_terminal(input, {}), "no fault had begun"), cluster == &early);
+  }
+}
+
+TEST(ClockSkews, AreNotNamedForAnOutageThatFollowsAnotherFault) {
+  ScriptedCluster cluster;
+  cluster.skew("start-clock", "n2", hour_back).wait().write("n1", 1).restart({"n1"}, 1);
+  const Instant began = cluster.now();
+  cluster.hang("n1").observe_at(
+      began, {.kind = SystemEvent::Kind::stalled, .what = "outage", .waited = std::chrono::seconds(3)});
+  ReportInput input = cluster.report();
+  input.observed = node_findings(*input.history);
+  const std::vector<Finding> found = outcome_of(input).findings;
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_TRUE(has_words(input.observed.at(0).fault_before, "n1 was")) << input.observed.at(0).fault_before;
+  EXPECT_FALSE(has_words(found[0].sentence, "clock")) << found[0].sentence;
 }
 
 TEST(ClockSkews, AreNotNamedIfTheyCannotHaveMattered) {

@@ -216,6 +216,13 @@ TEST_F(Account, AnOutageIsWholeAlthoughMostClientsKeepReading) {
   EXPECT_EQ(sentences(), Sentences{"No write succeeded for 2.2 s."});
 }
 
+TEST_F(Account, AnOutageIsWholeAlthoughClientsThatTimeOutSendAgain) {
+  serve(0, 1000);
+  for (const Process client : {0, 1, 2}) request(client, 1000 + static_cast<int>(client), 4500, EventType::ok);
+  for (const Process client : {3, 4, 5}) request(client, 3800 + static_cast<int>(client), 4600, EventType::ok);
+  EXPECT_EQ(sentences(), Sentences{"No write succeeded for 3.5 s."});
+}
+
 TEST_F(Account, AFaultThatBeginsDuringAnOutageIsNotNamed) {
   fault("pause", "n1", 1000, 5000);
   fault("kill", "n3", 1500, 3000);

@@ -374,6 +374,14 @@ TEST(Suite, AVariantThatSeemsToBreakTheRuleCostsItsTestTheTick) {
   EXPECT_EQ(fake.test("lone-write").note(), "not tested: no harm showed");
 }
 
+TEST(Suite, AFindingWhoseControlTheBudgetLeftOutNamesItsTest) {
+  SuiteCases cases = enumerate_cases(choose_variants({"forgotten-vote:plain"}).value(), {});
+  cases.front().incidents = {{.finding = "0badc0de", .harm = suite::Harm::two_leaders}};
+  cases.front().blame = Blame::suspected;
+  EXPECT_TRUE(
+      suite_results(cases, "suite").problems.at(0).why_unexplained.starts_with("Found by forgotten-vote:plain"));
+}
+
 TEST(Suite, ANewProblemComesBeforeAKnownOneWhichCannotHideIt) {
   FakeSuite fake{.finding_id = [](const auto& one) { return one.test; }, .known_ids = {"shorter-log"}};
   EXPECT_EQ(fake.play(with(Behaviour::fails, {"shorter-log", "figure-8"})), 1);
