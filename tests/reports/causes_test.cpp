@@ -193,7 +193,7 @@ TEST(Circumstances, AWrongReadBeforeTheFirstFaultSaysSo) {
 
 TEST(ClockSkews, AreNotNamedForAnOutageThatFollowsAnotherFault) {
   ScriptedCluster cluster;
-  cluster.skew("start-clock", "n2", hour_back).wait().write("n1", 1).restart({"n1"}, 1);
+  cluster.skew("start-clock", "n2", hour_back).wait().restart({"n1"}, 1);
   const Instant began = cluster.now();
   cluster.hang("n1").observe_at(
       began, {.kind = SystemEvent::Kind::stalled, .what = "outage", .waited = std::chrono::seconds(3)});
