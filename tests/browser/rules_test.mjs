@@ -1,6 +1,7 @@
 // rules_test.mjs PAGES: checks the pages of broken rules, suites, pull requests and nights at laptop and phone width.
 // With FL_SCREENSHOTS=1 it leaves screenshots beside them. Prints one line per page; exits 1 if one fails.
 import assert from 'node:assert/strict';
+import {copyFileSync, mkdirSync} from 'node:fs';
 import {join} from 'node:path';
 import {axe, launch, open} from './chromium.mjs';
 import {layoutFaults, screens, sidewaysFaults} from './layout.mjs';
@@ -113,4 +114,17 @@ for (const [name, picture] of Object.entries(pictures)) {
   }
   await context.close();
 }
+
+// A night's directory that was downloaded.
+mkdirSync(join(pages, 'moved'), {recursive: true});
+copyFileSync(join(pages, 'night-after-untested.html'), join(pages, 'moved/index.html'));
+const {page: moved} = await open(browser, join(pages, 'moved/index.html'), {paints: false});
+assert.match(await moved.innerText('.sentence'), /It was not tested the night before/);
+assert.match(await moved.innerText('.rows:has-text("Raft suite")'), /Tests of the Raft suite\s+1 of 2/);
+assert.match(await moved.locator('.step-text:has-text("fewest faults")').textContent(), /faultline run \S*\/moved'?\/shrunk\/run\.toml/);
+
+const {page: known} = await open(browser, join(pages, 'night-of-known.html'), {paints: false});
+const colourOf = (page, row) => page.locator(`.checks li:has-text("${row}") > b`).first().evaluate(mark => getComputedStyle(mark).color);
+assert.equal(await known.locator('.checks .bad').count(), 0);
+assert.notEqual(await colourOf(known, 'Known to fail'), await colourOf(moved, 'Not true'));
 await browser.close();

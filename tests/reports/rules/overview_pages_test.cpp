@@ -201,6 +201,16 @@ TEST(OverviewPages, SamplePagesLinkOnlyToAnchorsThatTheyHaveOnce) {
   write("red-pull-request", render_suite_html(pull_request(false)));
   write("green-pull-request", render_suite_html(pull_request(true)));
   write("night", Night().page());
+  Night untested;
+  untested.extras.trends.front().nights.at(12) = FindingTrend::Night::not_tested;
+  untested.report.test_marks = {{"failover", "passed"}, {"learner", "untested"}, {"restart", "untested"}};
+  untested.report.applying_tests = 2;
+  untested.report.findings.back().shrunk = "1 fault";
+  untested.report.findings.back().story = "With the fewest faults: faultline run /srv/ci/night/shrunk/run.toml";
+  write("night-after-untested", untested.page());
+  Night known;
+  known.report.findings.pop_back();
+  write("night-of-known", known.page());
 }
 
 }  // namespace
