@@ -1,3 +1,3 @@
 faultline_room(live ASIO LIGHT SOURCES_FROM . cluster diagnosis gate leftovers local network network/packets network/proxy partition replicas supervision
                APART asio.cpp network+partition
-               DEPENDS secrets workloads nemesis clock disk asio PRIVATE fmt::fmt nlohmann_json::nlohmann_json)
+               DEPENDS platform secrets workloads nemesis clock disk asio PRIVATE fmt::fmt nlohmann_json::nlohmann_json)

@@ -12,7 +12,3 @@ configure_file(version.hpp.in generated/version.hpp @ONLY)
 
 faultline_room(platform EXPORTED LIGHT DEPENDS history PRIVATE fmt::fmt)
 target_include_directories(faultline_platform PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
-
-if(FAULTLINE_PARTS STREQUAL "all")
-  faultline_room(platform_process WAITS DIR process DEPENDS platform PRIVATE fmt::fmt)
-endif()

@@ -10,7 +10,7 @@ import pathlib
 import re
 import sys
 
-PROCESS_GROUP = 'adapters/platform/process_group.hpp'
+CHILDREN = ('adapters/platform/child.hpp', 'adapters/platform/process_group.hpp')
 LIVE = ('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/live/http')
 RAFT = tuple(f'adapters/raft/{part}' for part in ('core', 'kv', 'storage', 'host', 'gateway'))
 SECRETS = ('adapters/live/secrets/secret_search.hpp', 'adapters/live/secrets/secret_variables.hpp')
@@ -44,7 +44,7 @@ ROOMS = {
     'reports': (('history', 'checker'), True),
     'adapters/live/clock': (('history/base',), False),
     'adapters/live/disk': (('history/base', 'nemesis/faultline/action.hpp', 'nemesis/faultline/node_view.hpp'), False),
-    'adapters/live': (('history', 'workloads', 'nemesis', 'adapters/live/clock', 'adapters/live/disk', PROCESS_GROUP), False),
+    'adapters/live': (('history', 'workloads', 'nemesis', 'adapters/live/clock', 'adapters/live/disk', *CHILDREN), False),
     'adapters/live/http': (('history', 'adapters/live'), False),
     'adapters/description': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/platform'), False),
     'adapters/etcd': (LIVE, False),
@@ -76,8 +76,8 @@ ROOMS = {
     f'{F}simulator/protocols': (('history', 'workloads', f'{F}simulator'), True),
     f'{F}simulator/raft': (('history', 'checker', 'workloads', 'nemesis', *RAFT, f'{F}simulator',
                             'adapters/etcd/faultline/etcd/codec.hpp', 'adapters/etcd/faultline/etcd/watch.hpp'), True),
-    f'{F}deployment/ssh': (('history/base', 'adapters/platform/child_start.hpp'), False),
-    f'{F}deployment/agent': (('history', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/live/disk', PROCESS_GROUP,
+    f'{F}deployment/ssh': (('history/base', 'adapters/platform/child.hpp'), False),
+    f'{F}deployment/agent': (('history', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/live/disk', *CHILDREN,
                               'adapters/raft/control/peer_framer.hpp', f'{F}deployment/agent/wire'), False),
     f'{F}deployment/agent/wire': (('history', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/live/disk'), False),
     f'{F}deployment/remote': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/platform',

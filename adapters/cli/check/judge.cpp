@@ -9,7 +9,7 @@
 #include <cstdlib>
 
 #include "adapters/options/units.hpp"
-#include "adapters/platform/child_start.hpp"
+#include "adapters/platform/child.hpp"
 #include "adapters/platform/spelling.hpp"
 
 namespace faultline::cli {
@@ -62,9 +62,10 @@ void print_result(const ReportInput& input, const std::string& recurrence, Conso
 void open_in_browser(const std::string& what, Console& console) {
   const bool address = what.find("://") != std::string::npos;
   const std::string path = address ? what : std::filesystem::absolute(what).string();
-  const ChildCommand command{
-      .program = "xdg-open", .words = {path}, .outlives_parent = true, .has_own_group = false, .must_execute = true};
-  if (!start_child(command, {})) console.note(fmt::format("cannot open {}: xdg-open is not installed", path));
+  auto opener = Child::start(
+      {.words = {"xdg-open", path}, .output = 1, .errors = 2, .group = ChildCommand::Group::parent, .death_signal = 0});
+  if (!opener) return console.note(fmt::format("cannot open {}: xdg-open is not installed", path));
+  opener.value().detach();
 }
 
 }  // namespace faultline::cli

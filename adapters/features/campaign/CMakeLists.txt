@@ -1,4 +1,4 @@
-faultline_room(campaign WAITS SOURCES_FROM . ledger DEPENDS options reports platform_process live
+faultline_room(campaign WAITS SOURCES_FROM . ledger DEPENDS options reports platform live
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
 faultline_room(triage ASIO WAITS DIR triage SOURCES_FROM . rules bundle DEPENDS campaign runner
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)

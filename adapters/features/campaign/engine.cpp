@@ -176,7 +176,7 @@ bool CampaignEngine::after_run(Job& job, EndedRun ended) {
 }
 
 bool CampaignEngine::start(Job& job, ChildCommand command, Duration limit) {
-  command.ends_at_once = matrix_.simulated(*job.spec) || job.step == Step::shrink;
+  if (matrix_.simulated(*job.spec) || job.step == Step::shrink) command.death_signal = SIGKILL;
   return pool_.start(std::move(command), job.folder, limit, [this, &job](const EndedJob& ended) {
     if (!pool_.has_stopped() && !after_step(job, ended)) finish(job);
   });

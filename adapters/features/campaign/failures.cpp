@@ -1,4 +1,5 @@
 // What follows a failure: it is told, then made smaller, as long as there is time for that.
+#include <faultline/live/programs.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -112,9 +113,9 @@ bool CampaignEngine::start_version(Job& job) {
   words.insert(words.end(), {"--out", (job.folder / "versions").string()});
   ChildCommand command = own_command(std::move(words));
   if (searched) {
-    command.path_first = path;
+    command.environment["PATH"] = path + ":" + live::search_path();
   } else {
-    command.program = path;
+    command.words.front() = path;
   }
   return start(job, std::move(command), matrix_.budget.run);
 }

@@ -111,7 +111,12 @@ ChildCommand own_command(std::vector<std::string> words) {
   // A build or an upgrade may replace the program's file during a campaign. Its path is preferred because it gives the
   // children their name in `ps`.
   const std::string path = own_program();
-  return {.program = path.ends_with(" (deleted)") ? "/proc/self/exe" : path, .words = std::move(words)};
+  words.insert(words.begin(), path.ends_with(" (deleted)") ? "/proc/self/exe" : path);
+  // If this process dies, even of kill -9, a live run still removes its daemons, namespaces and rules.
+  return {.words = std::move(words),
+          .group = ChildCommand::Group::own,
+          .death_signal = SIGTERM,
+          .inherits_descriptors = true};
 }
 
 }  // namespace faultline::campaign

@@ -21,7 +21,7 @@ ChildCommand command_for(const Matrix& matrix, const RunJob& job, const fs::path
     words.insert(words.end(), {"--memory-limit", fmt::format("{}MiB", mebibytes)});
   }
   ChildCommand command = own_command(std::move(words));
-  command.ends_at_once = matrix.simulated(job.spec);
+  if (matrix.simulated(job.spec)) command.death_signal = SIGKILL;
   return command;
 }
 

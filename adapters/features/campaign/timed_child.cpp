@@ -13,11 +13,16 @@
 namespace faultline::campaign {
 
 Result<TimedChild> TimedChild::start(ChildCommand command, const std::filesystem::path& directory, ChildLimit limit) {
-  command.out = directory / "printed.json";
-  command.err = directory / "said.txt";
+  const auto out = open_output_file(directory / "printed.json", O_TRUNC);
+  const auto err = out ? open_output_file(directory / "said.txt", O_TRUNC) : out.error();
+  if (!err) return err.error();
+  // The child inherits the lock, which shows that it is alive even after this process has died.
+  ::flock(out.value().get(), LOCK_EX | LOCK_NB);
+  command.output = out.value().get();
+  command.errors = err.value().get();
   auto child = Child::start(command);
   if (!child) return child.error();
-  return TimedChild(std::move(child).value(), directory, limit, command.ends_at_once);
+  return TimedChild(std::move(child).value(), directory, limit, command.death_signal == SIGKILL);
 }
 
 bool TimedChild::is_writing_to(const std::filesystem::path& directory) {

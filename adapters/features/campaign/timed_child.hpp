@@ -1,7 +1,7 @@
 // TimedChild: a child process with a time limit, whose output goes to two files in a directory. One thread.
 #pragma once
 
-#include "adapters/platform/process/process.hpp"
+#include "adapters/platform/child.hpp"
 #include "adapters/platform/system.hpp"
 
 namespace faultline::campaign {

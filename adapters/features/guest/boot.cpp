@@ -1,5 +1,6 @@
 #include "boot.hpp"
 
+#include <fcntl.h>
 #include <sched.h>
 #include <sys/socket.h>
 #include <sys/statvfs.h>
@@ -14,7 +15,7 @@
 
 #include "adapters/live/local/procfs.hpp"
 #include "adapters/live/local/spawn.hpp"
-#include "adapters/platform/process/process.hpp"
+#include "adapters/platform/child.hpp"
 #include "adapters/platform/system.hpp"
 #include "kernel.hpp"
 #include "layout.hpp"
@@ -51,12 +52,12 @@ int claim_processor(Descriptor& claim) {
 
 // The command line goes into the guest's random numbers, so it names no directory of this run. It tells the loader
 // of init where the program's own C++ library is, which that cannot find before the guest has a /proc.
-ChildCommand boot_command(const fs::path& directory, std::uint64_t seed, int processor) {
+std::vector<std::string> boot_command(const fs::path& directory, std::uint64_t seed, int processor) {
   struct statvfs shared{};
   const bool has_room = ::statvfs("/dev/shm", &shared) == 0 && (shared.f_flag & ST_NOEXEC) == 0 &&
                         shared.f_bavail * shared.f_frsize > guest_memory;
-  return {.program = "/usr/bin/env",
-          .words = {"-i",
+  return {"/usr/bin/env",
+ "-i",
                     "-C",
                     directory,
                     "HOME=.",
@@ -85,10 +86,7 @@ ChildCommand boot_command(const fs::path& directory, std::uint64_t seed, int pro
                     "init=/proc/self/cwd/init",
                     "LD_LIBRARY_PATH=/proc/self/cwd/lib",
                     "--",
-                    init_argument},
-          .out = directory / "kernel.out",
-          .err = directory / kernel_log,
-          .ends_at_once = true};
+                    init_argument};
 }
 
 // Artifact stores drop the permission to execute.
@@ -167,7 +165,14 @@ Result<void> boot(const fs::path& directory, const GuestRun& run, const std::vec
   constexpr Duration patience = std::chrono::seconds(20), look = std::chrono::milliseconds(100);
   if (auto prepared = prepare(directory, run, arguments); !prepared) return prepared;
   Descriptor claim;
-  auto guest = Child::start(boot_command(directory, run.seed, claim_processor(claim)));
+  const auto out = open_output_file(directory / "kernel.out", O_TRUNC);
+  const auto err = out ? open_output_file(directory / kernel_log, O_TRUNC) : out.error();
+  if (!err) return err.error();
+  auto guest = Child::start({.words = boot_command(directory, run.seed, claim_processor(claim)),
+                             .output = out.value().get(),
+                             .errors = err.value().get(),
+                             .group = ChildCommand::Group::own,
+                             .inherits_descriptors = true});
   if (!guest) return guest.error();
   ProgressRelay progress(directory / "io" / progress_file, console);
   Pulse last;

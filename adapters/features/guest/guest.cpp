@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "adapters/live/local/spawn.hpp"
-#include "adapters/platform/process/process.hpp"
+#include "adapters/platform/child.hpp"
 #include "adapters/platform/system.hpp"
 #include "boot.hpp"
 #include "digest.hpp"

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "adapters/options/units.hpp"
-#include "adapters/platform/process/process.hpp"
+#include "adapters/platform/child.hpp"
 #include "adapters/run/run_plan.hpp"
 #include "adapters/run/schedule_file.hpp"
 

@@ -14,7 +14,7 @@
 #include <faultline/text.hpp>
 
 #include "adapters/live/local/spawn.hpp"
-#include "adapters/platform/process/process.hpp"
+#include "adapters/platform/child.hpp"
 #include "adapters/platform/system.hpp"
 #include "digest.hpp"
 #include "guest_files.hpp"
@@ -77,10 +77,14 @@ Result<void> run_build(const fs::path& directory, const Error& interrupted, Prog
                               write_file(directory / "patches/all.patch", guest_files::patches)}) {
     if (!written) return written;
   }
-  auto child = Child::start({.program = "/usr/bin/env",
-                             .words = {"-C", directory, "sh", "-c", "exec sh build 2>&1"},
-                             .out = log,
-                             .err = "/dev/null"});
+  const auto output = open_output_file(log, O_TRUNC);
+  if (!output) return output.error();
+  auto child = Child::start({.words = {"sh", "build"},
+                             .directory = directory,
+                             .output = output.value().get(),
+                             .errors = output.value().get(),
+                             .death_signal = SIGTERM,
+                             .inherits_descriptors = true});
   if (!child) return child.error();
   for (; !child.value().ended(); wait_for_any({&child.value()}, std::chrono::seconds(1))) {
     if (interrupts() > 0) return interrupted;

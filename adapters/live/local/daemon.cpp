@@ -5,6 +5,7 @@
 #include <sys/wait.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <condition_variable>
 #include <cstring>
@@ -13,6 +14,7 @@
 
 #include <faultline/text.hpp>
 
+#include "adapters/live/secrets/secret_variables.hpp"
 #include "adapters/platform/process_group.hpp"
 #include "history/base/descriptor.hpp"
 #include "leftovers/signals.hpp"
@@ -31,10 +33,20 @@ constexpr auto look_again = std::chrono::milliseconds(1);
 // Looks until it is so, at most until the limit of a call.
 bool wait_until(const std::function<bool()>& condition) { return poll_until(condition, call_limit, look_again); }
 
-std::string describe_end(int status) {
-  if (WIFEXITED(status)) return "exited with status " + std::to_string(WEXITSTATUS(status));
-  const int number = WTERMSIG(status);
-  return end_by_signal(number) + "(" + ::strsignal(number) + ")";
+std::string describe_end(ChildEnd end) {
+  if (end.signal == 0) return "exited with status " + std::to_string(end.exit_code);
+  return end_by_signal(end.signal) + "(" + ::strsignal(end.signal) + ")";
+}
+
+// The credentials that GitLab, GitHub, Azure, Buildkite, CircleCI, Bitbucket and SLURM give to a job.
+// The secrets of a run's options are not for every daemon either.
+bool is_ci_credential(std::string_view name) {
+  if (name.starts_with(secret_variable_prefix)) return true;
+  constexpr std::array systems{"CI_",           "GITLAB_",    "GITHUB_", "GH_",        "ACTIONS_",
+                               "SYSTEM_ACCESS", "BUILDKITE_", "CIRCLE_", "BITBUCKET_", "SLURM_"};
+  constexpr std::array kinds{"TOKEN", "PASSWORD", "JWT", "REPOSITORY_URL"};
+  return std::ranges::any_of(systems, [name](const char* prefix) { return name.starts_with(prefix); }) &&
+         std::ranges::any_of(kinds, [name](const char* part) { return name.find(part) != name.npos; });
 }
 
 // " by process 4711 (nginx)", as far as this user may see.
@@ -80,7 +92,7 @@ struct Daemon::Run {
   std::thread supervisor;
   bool forked = false;  // or failed to
   Result<void> start = Result<void>();
-  std::optional<GatedChild> child;
+  Child child;
   ProcessIdentity identity;
   State state = State::down;
   bool asked = false;  // to end
@@ -92,7 +104,7 @@ struct Daemon::Run {
   const ProcessCensus before_start;
 
   [[nodiscard]] std::vector<pid_t> family() const;
-  void supervise(const SpawnSpec& plan);
+  void supervise(const ChildCommand& plan);
   void reap(pid_t pid);
   int signal_group(int number);
   bool wait_for_end(Duration limit);
@@ -118,8 +130,8 @@ int Daemon::Run::signal_group(int number) {
   return signal_process_group(identity.pid, number);
 }
 
-void Daemon::Run::supervise(const SpawnSpec& plan) {
-  auto spawned = spawn(plan);
+void Daemon::Run::supervise(const ChildCommand& plan) {
+  auto spawned = Child::fork_to_gate(plan);
   const pid_t pid = spawned ? spawned.value().pid() : 0;
   {
     const std::lock_guard lock(mutex);
@@ -128,7 +140,7 @@ void Daemon::Run::supervise(const SpawnSpec& plan) {
       start = spawned.error();
     } else {
       child = std::move(spawned).value();
-      identity.pid = child->pid();
+      identity.pid = pid;
       state = State::running;
     }
     changed.notify_all();
@@ -148,9 +160,9 @@ void Daemon::Run::reap(pid_t pid) {
   const std::lock_guard lock(mutex);
   const std::vector<pid_t> orphans = family();
   for (const pid_t orphan : orphans) signal_member({pid, family_mark}, orphan, SIGKILL);
-  const int status = end_process_group(pid);  // This ends what it started and did not take along.
+  const ChildEnd status = child.end();  // This ends what it started and did not take along.
   end = describe_end(status);
-  if (!orphans.empty() && !asked && status == 0)
+  if (!orphans.empty() && !asked && status.exit_code == 0)
     end += " and left a child behind: a daemon must stay in the foreground";
   state = State::down;
   if (leftovers != nullptr && intent) leftovers->healed(*intent);
@@ -192,16 +204,20 @@ Result<void> Daemon::start(const Launch& launch) {
     if (!opened) return opened.error();
     space = std::move(opened).value();
   }
-  SpawnSpec plan{.command = as_user(spec_.user, spec_.command),
-                 .environment = spec_.environment,
-                 .working_directory = spec_.working_directory.string(),
-                 .input = spec_.streams.input,
-                 .output = spec_.streams.output >= 0 ? spec_.streams.output : log.value().get(),
-                 .errors = log.value().get(),
-                 .name_space = space.get(),
-                 .before_exec = spec_.before_exec,
-                 .before_exec_descriptor = spec_.before_exec_descriptor,
-                 .inherits_ci_credentials = false};
+  const std::vector<std::string> words = as_user(spec_.user, spec_.command);
+  const auto program = find_program(words.front());
+  if (!program) return program.error();
+  ChildCommand plan{.words = words,
+                    .program = program.value(),
+                    .environment = spec_.environment,
+                    .is_withheld = is_ci_credential,  // Its log becomes an artifact of the job.
+                    .directory = spec_.working_directory,
+                    .input = spec_.streams.input,
+                    .output = spec_.streams.output >= 0 ? spec_.streams.output : log.value().get(),
+                    .errors = log.value().get(),
+                    .name_space = space.get(),
+                    .before_exec = spec_.before_exec,
+                    .before_exec_descriptor = spec_.before_exec_descriptor};
   if (leftovers_ != nullptr) plan.environment[std::string(run_variable)] = leftovers_->run_id();
   run_ = std::make_shared<Run>();
   run_->leftovers = leftovers_;
@@ -220,28 +236,29 @@ Result<void> Daemon::finish_start(const Launch& launch) {
   std::unique_lock lock(run_->mutex);
   run_->changed.wait(lock, [&] { return run_->forked; });
   if (!run_->start) return run_->start;
-  auto child = std::move(*run_->child);
-  run_->child.reset();
-  auto identity = identify(child.pid());
+  const pid_t pid = run_->identity.pid;
+  auto identity = identify(pid);
   if (identity) run_->identity = identity.value();
   if (identity && leftovers_ != nullptr) {
     auto intent = leftovers_->intend_process(run_->identity, spec_.name);
     if (!intent) {
       run_->asked = true;
+      run_->child.signal(SIGKILL);
       return intent.error();
     }
     run_->intent = intent.value();
     if (run_->state == State::down) leftovers_->healed(intent.value());
   }
   lock.unlock();
-  const auto release = [&] { return child.release(); };
+  const auto release = [&] { return run_->child.open_gate(); };
   // Without an identity it has ended before its gate, and is past any launch; its release says why.
-  auto released = launch && identity ? launch(child.pid(), release) : release();
+  auto released = launch && identity ? launch(pid, release) : release();
   if (released && !identity) released = identity.error();
   if (released) return released;
   lock.lock();
   run_->asked = true;
   run_->changed.wait_for(lock, call_limit, [&] { return run_->state == State::down; });
+  run_->child.signal(SIGKILL);  // A launch may have failed before it opened the gate.
   return Error::environment("node " + spec_.name + ": " + released.error().message, released.error().remedy);
 }
 

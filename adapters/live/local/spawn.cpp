@@ -1,191 +1,25 @@
 #include "spawn.hpp"
 
 #include <fcntl.h>
-#include <linux/close_range.h>
 #include <poll.h>
 #include <sched.h>
-#include <signal.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <cstdlib>
-#include <cstring>
 #include <functional>
 #include <thread>
 
 #include <faultline/live/programs.hpp>
 #include <faultline/text.hpp>
 
-#include "adapters/live/secrets/secret_variables.hpp"
 #include "history/base/phrases.hpp"
 #include "leftovers/end_processes.hpp"
 #include "secrets/secrets.hpp"
 
 namespace faultline::live {
-namespace {
-
-using Clock = std::chrono::steady_clock;
-constexpr Duration exec_limit = std::chrono::seconds(10);
-
-enum class Step : int { death_signal, redirect, name_space, directory, gate, prepare, exec };
-
-const char* to_string(Step step) {
-  switch (step) {
-    case Step::death_signal: return "prctl";
-    case Step::redirect: return "redirecting its output";
-    case Step::name_space: return "entering its network namespace";
-    case Step::directory: return "changing to its working directory";
-    case Step::gate: return "waiting for the harness";
-    case Step::prepare: return "being put under supervision";
-    case Step::exec: return "executing it";
-  }
-  return "?";
-}
-
-struct Failure {
-  Step step;
-  int error;
-};
-
-// Everything the child needs, made before the fork.
-struct ChildSpec {
-  const char* program;
-  char* const* arguments;
-  char* const* environment;
-  const char* working_directory;
-  int input, output, errors, name_space, gate, gate_writer, failure;
-  int (*before_exec)(int descriptor);
-  int before_exec_descriptor;
-  pid_t parent;
-};
-
-// A harness started with closed standard streams gets descriptors below 3, which the redirections would overwrite.
-void lift(int& descriptor) {
-  if (descriptor >= 0 && descriptor < 3) descriptor = ::fcntl(descriptor, F_DUPFD, 3);
-}
-
-[[noreturn]] void give_up(const ChildSpec& plan, Step step) {
-  const Failure failure{step, errno};
-  [[maybe_unused]] const auto n = ::write(plan.failure, &failure, sizeof failure);
-  ::_exit(126);
-}
-
-void mark_close_on_exec() {
-  if (::close_range(3, ~0U, CLOSE_RANGE_CLOEXEC) == 0) return;
-  constexpr int most = 65536;  // Linux before 5.11
-  for (int fd = 3; fd < most; ++fd) ::fcntl(fd, F_SETFD, FD_CLOEXEC);
-}
-
-[[noreturn]] void run_child(ChildSpec plan) {
-  for (int* descriptor : {&plan.input, &plan.output, &plan.errors, &plan.name_space, &plan.gate, &plan.gate_writer,
-                          &plan.failure, &plan.before_exec_descriptor}) {
-    lift(*descriptor);
-  }
-  if (::prctl(PR_SET_PDEATHSIG, SIGKILL) != 0) give_up(plan, Step::death_signal);
-  if (::getppid() != plan.parent) ::_exit(126);  // it died before the signal was armed
-  ::setsid();
-  if (::dup2(plan.input, 0) < 0 || ::dup2(plan.output, 1) < 0 || ::dup2(plan.errors, 2) < 0)
-    give_up(plan, Step::redirect);
-  if (plan.name_space >= 0 && ::setns(plan.name_space, CLONE_NEWNET) != 0) give_up(plan, Step::name_space);
-  if (plan.working_directory != nullptr && ::chdir(plan.working_directory) != 0) give_up(plan, Step::directory);
-  for (int number = 1; number < NSIG; ++number) ::signal(number, SIG_DFL);
-  sigset_t none_blocked;
-  ::sigemptyset(&none_blocked);
-  ::sigprocmask(SIG_SETMASK, &none_blocked, nullptr);
-  ::close(plan.gate_writer);
-  char go = 0;
-  ssize_t n = 0;
-  do {
-    n = ::read(plan.gate, &go, 1);
-  } while (n < 0 && errno == EINTR);
-  if (n != 1) ::_exit(126);
-  mark_close_on_exec();
-  if (plan.before_exec != nullptr && plan.before_exec(plan.before_exec_descriptor) != 0) give_up(plan, Step::prepare);
-  ::execve(plan.program, plan.arguments, plan.environment);
-  give_up(plan, Step::exec);
-}
-
-// The credentials that GitLab, GitHub, Azure, Buildkite, CircleCI, Bitbucket and SLURM give to a job.
-// The secrets of a run's options are not for every daemon either.
-bool is_ci_credential(std::string_view name) {
-  if (name.starts_with(secret_variable_prefix)) return true;
-  constexpr std::array systems{"CI_",           "GITLAB_",    "GITHUB_", "GH_",        "ACTIONS_",
-                               "SYSTEM_ACCESS", "BUILDKITE_", "CIRCLE_", "BITBUCKET_", "SLURM_"};
-  constexpr std::array kinds{"TOKEN", "PASSWORD", "JWT", "REPOSITORY_URL"};
-  return std::ranges::any_of(systems, [name](const char* prefix) { return name.starts_with(prefix); }) &&
-         std::ranges::any_of(kinds, [name](const char* part) { return name.find(part) != name.npos; });
-}
-
-std::vector<std::string> merged_environment(const SpawnSpec& spec) {
-  std::map<std::string, std::string> all;
-  for (char** entry = environ; *entry != nullptr; ++entry) {
-    const std::string_view text = *entry;
-    const auto equals = text.find('=');
-    if (equals != std::string_view::npos) all[std::string(text.substr(0, equals))] = text.substr(equals + 1);
-  }
-  if (!spec.inherits_ci_credentials)
-    std::erase_if(all, [](const auto& variable) { return is_ci_credential(variable.first); });
-  for (const auto& [name, value] : spec.environment) all[name] = value;
-  std::vector<std::string> flat;
-  for (const auto& [name, value] : all) flat.push_back(name + "=" + value);
-  return flat;
-}
-
-std::vector<char*> pointers(std::vector<std::string>& strings) {
-  std::vector<char*> out;
-  for (auto& text : strings) out.push_back(text.data());
-  out.push_back(nullptr);
-  return out;
-}
-
-struct Pipe {
-  Descriptor reader, writer;
-};
-
-// A pair of sockets: unlike a pipe's, its writer can ask not to be killed by SIGPIPE.
-Result<Pipe> make_pipe() {
-  std::array<int, 2> ends{};
-  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) {
-    return Error::environment("cannot create a pair of sockets: " + errno_text(errno),
-                              "raise the limit of open files (ulimit -n)");
-  }
-  return Pipe{Descriptor(ends[0]), Descriptor(ends[1])};
-}
-
-// Forks with all signals blocked, so that no handler of the harness runs in the child.
-pid_t fork_quietly(const ChildSpec& plan) {
-  sigset_t all;
-  sigset_t before;
-  ::sigfillset(&all);
-  ::pthread_sigmask(SIG_SETMASK, &all, &before);
-  const pid_t pid = ::fork();
-  if (pid == 0) run_child(plan);
-  const int error = errno;
-  ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
-  errno = error;
-  return pid;
-}
-
-// Whether something came, or the other end was closed, within the limit. Signals do not shorten it.
-bool wait_to_read(int descriptor, Duration limit) {
-  const auto until = Clock::now() + limit;
-  for (;;) {
-    pollfd watched{.fd = descriptor, .events = POLLIN, .revents = 0};
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - Clock::now()).count();
-    if (left <= 0) return false;
-    const int ready = ::poll(&watched, 1, static_cast<int>(left));
-    if (ready > 0) return true;
-    if (ready < 0 && errno != EINTR) return false;
-  }
-}
-
-}  // namespace
 
 Result<std::string> find_program(const std::string& name) {
   errno = EISDIR;  // unless access() finds another reason
@@ -196,62 +30,16 @@ Result<std::string> find_program(const std::string& name) {
   return Error::environment("program '" + name + "' not found in PATH", "install the package that provides it");
 }
 
-Result<GatedChild> spawn(const SpawnSpec& plan) {
-  FL_ASSERT(!plan.command.empty());
-  auto program = find_program(plan.command.front());
+Result<Child> spawn(ChildCommand command) {
+  const auto program = find_program(command.words.front());
   if (!program) return program.error();
-  auto gate = make_pipe();
-  if (!gate) return gate.error();
-  auto failure = make_pipe();
-  if (!failure) return failure.error();
-  const Descriptor nothing(::open("/dev/null", O_RDWR | O_CLOEXEC));
-  if (!nothing) return Error::environment("cannot open /dev/null: " + errno_text(errno));
-
-  std::vector<std::string> arguments = plan.command;
-  std::vector<std::string> environment = merged_environment(plan);
-  const auto argument_pointers = pointers(arguments);
-  const auto environment_pointers = pointers(environment);
-  const auto or_nothing = [&](int descriptor) { return descriptor >= 0 ? descriptor : nothing.get(); };
-  const ChildSpec child{.program = program.value().c_str(),
-                        .arguments = argument_pointers.data(),
-                        .environment = environment_pointers.data(),
-                        .working_directory = plan.working_directory.empty() ? nullptr : plan.working_directory.c_str(),
-                        .input = or_nothing(plan.input),
-                        .output = or_nothing(plan.output),
-                        .errors = or_nothing(plan.errors),
-                        .name_space = plan.name_space,
-                        .gate = gate.value().reader.get(),
-                        .gate_writer = gate.value().writer.get(),
-                        .failure = failure.value().writer.get(),
-                        .before_exec = plan.before_exec,
-                        .before_exec_descriptor = plan.before_exec_descriptor,
-                        .parent = ::getpid()};
-  const pid_t pid = fork_quietly(child);
-  if (pid < 0) {
-    return Error::environment("cannot fork for " + program.value() + ": " + errno_text(errno),
-                              "free memory or processes");
-  }
-  return GatedChild(pid, std::move(gate.value().writer), std::move(failure.value().reader), program.value());
-}
-
-Result<void> GatedChild::release() {
-  const char go = 1;
-  const bool sent = ::send(gate_.get(), &go, 1, MSG_NOSIGNAL) == 1;
-  gate_.reset();
-  if (!wait_to_read(failure_.get(), exec_limit))
-    return Error::environment(program_ + " was not executed within " + to_text(exec_limit));
-  Failure failure{};
-  ssize_t n = 0;
-  do {
-    n = ::read(failure_.get(), &failure, sizeof failure);
-  } while (n < 0 && errno == EINTR);
-  if (n != sizeof failure && sent) return {};  // closed by exec
-  if (n != sizeof failure) return Error::environment("the child that was to execute " + program_ + " ended early");
-  return Error::environment("cannot start " + program_ + ": " + to_string(failure.step) + ": " +
-                            errno_text(failure.error));
+  command.program = program.value();
+  return Child::start(command);
 }
 
 namespace {
+
+using Clock = std::chrono::steady_clock;
 
 // Drains a running command until it closes both outputs; false: the limit passed.
 bool drain(Descriptor& output, Descriptor& errors, CommandResult& result, Clock::time_point until,
@@ -297,33 +85,29 @@ Result<CommandResult> run_command(const std::vector<std::string>& command, const
                                   const std::function<bool()>& is_stopping) {
   const auto until = Clock::now() + limit;
   auto in = file_of(input);
-  auto out = make_pipe();
-  auto err = make_pipe();
+  auto out = open_socket_pair();
+  auto err = open_socket_pair();
   if (!in || !out || !err) return !in ? in.error() : !out ? out.error() : err.error();
   Descriptor space;
   if (!name_space.empty()) {
     space = Descriptor(::open(name_space.c_str(), O_RDONLY | O_CLOEXEC));
     if (!space) return Error::environment("cannot open network namespace " + name_space + ": " + errno_text(errno));
   }
-  auto child = spawn({.command = command,
+  auto child = spawn({.words = command,
                       .input = in.value().get(),
-                      .output = out.value().writer.get(),
-                      .errors = err.value().writer.get(),
+                      .output = out.value().writing.get(),
+                      .errors = err.value().writing.get(),
                       .name_space = space.get()});
   if (!child) return child.error();
-  out.value().writer.reset();
-  err.value().writer.reset();
+  out.value().writing.reset();
+  err.value().writing.reset();
   CommandResult result;
-  const auto released = child.value().release();
-  const bool ended = released.ok() && drain(out.value().reader, err.value().reader, result, until, is_stopping);
-  const pid_t pid = child.value().pid();
-  if (!ended) kill_group_and_wait(pid);
-  int status = 0;
-  while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
+  if (!drain(out.value().reading, err.value().reading, result, until, is_stopping)) {
+    kill_group_and_wait(child.value().pid());
+    return Error::environment(command.front() + " did not end within " + to_text(limit));
   }
-  if (!released) return released.error();
-  if (!ended) return Error::environment(command.front() + " did not end within " + to_text(limit));
-  result.status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+  while (!child.value().ended()) wait_for_any({&child.value()}, limit);
+  result.status = child.value().end().exit_code;
   return result;
 }
 

@@ -6,13 +6,10 @@
 
 #include <fcntl.h>
 #include <poll.h>
-#include <sys/wait.h>
 
 #include <array>
 #include <utility>
 
-#include "adapters/platform/child_start.hpp"
-#include "adapters/platform/process_group.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/system.hpp"
 #include "command.hpp"
@@ -43,37 +40,34 @@ std::function<bool()> when_interrupted() {
 }  // namespace
 
 Result<void> ModelProcess::start() {
-  Pipe input = Pipe::open(), output = Pipe::open(), errors = Pipe::open();
-  if (!input.reading || !output.reading || !errors.reading)
-    return Error::environment("cannot be given pipes: " + errno_text(errno));
-  const ChildCommand command{.program = words_.front(),
-                             .words = {words_.begin() + 1, words_.end()},
-                             .outlives_parent = true,
-                             .must_execute = true};
-  const auto child = start_child(command, {input.reading.get(), output.writing.get(), errors.writing.get()});
+  auto input = open_pipe(), output = open_pipe(), errors = open_pipe();
+  if (!input || !output || !errors) return Error::environment("cannot be given pipes: " + errno_text(errno));
+  auto child = Child::start({.words = words_,
+                             .input = input.value().reading.get(),
+                             .output = output.value().writing.get(),
+                             .errors = errors.value().writing.get(),
+                             .group = ChildCommand::Group::own,
+                             .death_signal = 0,
+                             .inherits_descriptors = true});
   if (!child) {
-    return Error::environment(
-        fmt::format("cannot be started: {}: {}", escape_controls(words_.front()), child.error().message),
-        R"(give the whole command, as in --model-program "python3 model.py")");
+    return Error::environment("did not start: " + escape_controls(child.error().message),
+                              R"(give the whole command, as in --model-program "python3 model.py")");
   }
-  pid_ = child.value();
-  input_ = std::move(input.writing);
-  output_ = std::move(output.reading);
-  errors_ = std::move(errors.reading);
+  child_ = std::move(child).value();
+  input_ = std::move(input.value().writing);
+  output_ = std::move(output.value().reading);
+  errors_ = std::move(errors.value().reading);
   for (const Descriptor* own : {&input_, &output_, &errors_}) ::fcntl(own->get(), F_SETFL, O_NONBLOCK);
   return {};
 }
 
-int ModelProcess::end() {
-  if (pid_ == 0) return 0;
-  const int status = end_process_group(pid_);
-  pid_ = 0;
+void ModelProcess::end() {
+  child_.end();
   read_log();
   for (Descriptor* own : {&input_, &output_, &errors_}) own->reset();
   received_.clear();
   outgoing_.clear();
   sent_ = announced_ = 0;
-  return status;
 }
 
 void ModelProcess::read_log() {
@@ -93,16 +87,16 @@ Error ModelProcess::failure(const std::string& what, std::string remedy) {
 // A program may close its output a moment before it exits, and its status is worth waiting for.
 Error ModelProcess::ended() {
   const Stopwatch since;
-  siginfo_t exit{};
-  while (exit.si_pid == 0 && since.elapsed() < exit_limit && !gives_up_()) {
+  bool has_exited = false;
+  while (!has_exited && since.elapsed() < exit_limit && !gives_up_()) {
     read_log();
-    if (::waitid(P_PID, static_cast<id_t>(pid_), &exit, WEXITED | WNOHANG | WNOWAIT) != 0) break;
-    if (exit.si_pid == 0) ::poll(nullptr, 0, poll_milliseconds);
+    has_exited = child_.exits_within(std::chrono::milliseconds(poll_milliseconds));
   }
   const char* const remedy = "it has to answer every request, until its input ends";
-  if (exit.si_pid == 0) return failure("closed its standard output", remedy);
-  const char* const how = exit.si_code == CLD_EXITED ? "exited with status" : "was killed by signal";
-  return failure(fmt::format("{} {}", how, exit.si_status), remedy);
+  if (!has_exited) return failure("closed its standard output", remedy);
+  const ChildEnd exit = child_.end();
+  if (exit.signal != 0) return failure(fmt::format("was killed by signal {}", exit.signal), remedy);
+  return failure(fmt::format("exited with status {}", exit.exit_code), remedy);
 }
 
 bool ModelProcess::transfer() {
@@ -128,7 +122,7 @@ void ModelProcess::announce(const std::vector<std::string>& lines) {
 }
 
 Result<std::string> ModelProcess::exchange(const std::string& line) {
-  const bool is_first = pid_ == 0;
+  const bool is_first = child_.pid() == 0;
   if (auto started = is_first ? start() : Result<void>(); !started) return started.error();
   const Duration limit = is_first ? first_answer_limit : answer_limit_;
   if (announced_ == 0) {

@@ -4,14 +4,12 @@
 // if this process dies, because its input is then closed.
 #pragma once
 
-#include <sys/types.h>
-
 #include <functional>
 #include <string>
 #include <vector>
 
+#include "adapters/platform/child.hpp"
 #include "checker/program/program.hpp"
-#include "history/base/descriptor.hpp"
 
 namespace faultline::model {
 
@@ -29,8 +27,7 @@ class ModelProcess final : public ModelChannel {
 
  private:
   Result<void> start();
-  // Returns the status, as of wait(2).
-  int end();
+  void end();
   // Waits briefly for the pipes. False if the program has closed its output.
   bool transfer();
   void read_log();
@@ -40,7 +37,7 @@ class ModelProcess final : public ModelChannel {
   const std::vector<std::string> words_;
   const std::function<bool()> gives_up_;
   const Duration answer_limit_;  // It applies to every answer but the first.
-  pid_t pid_ = 0;
+  Child child_;
   Descriptor input_, output_, errors_;
   std::string outgoing_, received_;
   std::size_t sent_ = 0;       // The bytes of outgoing_ that the program has been given.

@@ -318,20 +318,16 @@ void kill_harness_at_random_moments(const std::string& network, std::uint64_t se
     const std::string run = fresh_run_id();
     const auto delay = std::chrono::milliseconds(rng.between(1, 1200));
     const Descriptor output(::open((folder / "victim.log").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644));
-    auto victim = spawn({.command = {built_path("tests/adapters/live/live_victim"), run, (folder / "run").string(),
+    auto victim = spawn({.words = {built_path("tests/adapters/live/live_victim"), run, (folder / "run").string(),
                                      network, built_path("tests/adapters/live/live_gossip")},
-                         .environment = {},
-                         .working_directory = {},
                          .output = output.get(),
                          .errors = output.get()});
     ASSERT_TRUE(victim.ok());
-    ASSERT_TRUE(victim.value().release().ok());
     ASSERT_TRUE(test::eventually([&] { return test::read_file(folder / "victim.log").starts_with("begin"); }));
     std::this_thread::sleep_for(delay);
-    int status = 0;
-    ASSERT_EQ(::waitpid(victim.value().pid(), &status, WNOHANG), 0) << test::read_file(folder / "victim.log");
+    ASSERT_FALSE(victim.value().ended()) << test::read_file(folder / "victim.log");
     ::kill(victim.value().pid(), SIGKILL);
-    ::waitpid(victim.value().pid(), &status, 0);
+    while (!victim.value().ended()) wait_for_any({&victim.value()}, std::chrono::seconds(1));
     const std::string context = "seed " + std::to_string(seed) + " round " + std::to_string(round) + " killed after " +
                                 to_text(delay) + ", its log: " + test::read_file(folder / "victim.log");
     const auto healed = heal();

@@ -13,7 +13,8 @@ set(live_sources leftovers/end_processes leftovers/leftovers leftovers/leftovers
 list(TRANSFORM live_sources PREPEND ${root}/adapters/live/)
 list(TRANSFORM live_sources APPEND .cpp)
 set(framer_sources ${root}/adapters/raft/control/peer_framer.cpp)
-add_executable(faultline-agent ${framer_sources} ${agent_sources} ${live_sources} ${clock_sources} ${disk_sources} ${base_sources} ${root}/history/value.cpp)
+add_executable(faultline-agent ${framer_sources} ${agent_sources} ${live_sources} ${clock_sources} ${disk_sources} ${base_sources}
+               ${root}/history/value.cpp ${root}/adapters/platform/child.cpp)
 target_include_directories(faultline-agent PRIVATE . ${root} ${root}/adapters/live ${root}/adapters/live/clock ${root}/adapters/live/disk ${root}/history
                            ${root}/history/base ${root}/nemesis)
 target_link_libraries(faultline-agent PRIVATE faultline_flags fmt::fmt-header-only nlohmann_json::nlohmann_json Threads::Threads)

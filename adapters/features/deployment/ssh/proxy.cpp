@@ -1,34 +1,18 @@
 #include "proxy.hpp"
 
 #include <fcntl.h>
-#include <signal.h>
 #include <sys/mman.h>
-#include <sys/socket.h>
-#include <sys/stat.h>
-#include <sys/wait.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstdlib>
-#include <thread>
 
 #include <faultline/text.hpp>
 
-#include "adapters/platform/child_start.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::live::ssh {
 namespace {
-
-bool is_reaped_within(pid_t pid, Duration limit) {
-  const auto until = std::chrono::steady_clock::now() + limit;
-  while (::waitpid(pid, nullptr, WNOHANG) == 0) {
-    if (std::chrono::steady_clock::now() >= until) return false;
-    std::this_thread::sleep_for(std::chrono::milliseconds(2));
-  }
-  return true;
-}
 
 // A banner or a long warning may precede the reason.
 std::string closing_lines(std::string errors) {
@@ -46,44 +30,31 @@ std::string closing_lines(std::string errors) {
 }  // namespace
 
 Result<Descriptor> ProxyProcess::start(const Address& address) {
-  FL_ASSERT(pid_ == 0);
+  FL_ASSERT(!errors_);
   errors_ = Descriptor(::memfd_create("proxy-errors", MFD_CLOEXEC));
-  std::array<int, 2> ends{};
-  if (!errors_ || ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
-    return proxy_failure(address, errno_text(errno));
-  Descriptor socket(ends[0]);
-  const Descriptor child_end(ends[1]);
+  if (!errors_) return proxy_failure(address, errno_text(errno));
+  auto ends = open_socket_pair();
+  if (!ends) return proxy_failure(address, ends.error().message);
+  auto& [socket, child_end] = ends.value();
   ::fcntl(socket.get(), F_SETFL, O_NONBLOCK);
 
   // OpenSSH runs it in the same way.
   const char* login_shell = std::getenv("SHELL");
-  const ChildCommand command{.program = login_shell == nullptr || *login_shell == '\0' ? "/bin/sh" : login_shell,
-                             .words = {"-c", "exec " + address.proxy_command},
-                             .inherits_descriptors = false,
-                             .outlives_parent = true,
-                             .has_own_group = false,
-                             .must_execute = true};
-  const auto child = start_child(command, {child_end.get(), child_end.get(), errors_.get()});
-  if (!child) return proxy_failure(address, command.program + ": " + child.error().message);
-  pid_ = child.value();
-  return socket;
+  if (login_shell == nullptr || *login_shell == '\0') login_shell = "/bin/sh";
+  auto child = Child::start({.words = {login_shell, "-c", "exec " + address.proxy_command},
+                             .input = child_end.get(),
+                             .output = child_end.get(),
+                             .errors = errors_.get(),
+                             .group = ChildCommand::Group::parent,
+                             .death_signal = 0});
+  if (!child) return proxy_failure(address, child.error().message);
+  child_ = std::move(child).value();
+  return std::move(socket);
 }
 
 ProxyProcess::~ProxyProcess() {
-  if (pid_ == 0) return;
-  ::kill(pid_, SIGTERM);
-  if (is_reaped_within(pid_, std::chrono::seconds(1))) return;
-  ::kill(pid_, SIGKILL);
-  is_reaped_within(pid_, std::chrono::seconds(1));
-}
-
-std::string ProxyProcess::errors() const {
-  std::array<char, 1 << 13> text{};
-  struct stat file{};
-  if (::fstat(errors_.get(), &file) != 0) return {};
-  const off_t start = std::max<off_t>(0, file.st_size - std::ssize(text));
-  const ssize_t size = ::pread(errors_.get(), text.data(), text.size(), start);
-  return {text.data(), static_cast<std::size_t>(std::max<ssize_t>(0, size))};
+  child_.signal(SIGTERM);
+  std::ignore = child_.exits_within(std::chrono::seconds(1));
 }
 
 Error proxy_failure(const Address& address, const std::string& errors) {

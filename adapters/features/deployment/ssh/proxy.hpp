@@ -4,30 +4,25 @@
 // Thread rules: one owner thread. The destructor ends the process.
 #pragma once
 
-#include <sys/types.h>
-
 #include <string>
 
 #include <faultline/live/ssh.hpp>
 
-#include "history/base/descriptor.hpp"
+#include "adapters/platform/child.hpp"
 
 namespace faultline::live::ssh {
 
 class ProxyProcess {
  public:
-  ProxyProcess() = default;
   ~ProxyProcess();
-  ProxyProcess(const ProxyProcess&) = delete;
-  ProxyProcess& operator=(const ProxyProcess&) = delete;
 
   // Returns the socket that leads to the node. REQUIRES: it has not been called before.
   Result<Descriptor> start(const Address& address);
   // Returns the end of the command's standard error so far.
-  [[nodiscard]] std::string errors() const;
+  [[nodiscard]] std::string errors() const { return last_bytes(errors_, 8192); }
 
  private:
-  pid_t pid_ = 0;
+  Child child_;
   Descriptor errors_;
 };
 

@@ -3,9 +3,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include <fcntl.h>
-#include <signal.h>
 #include <sys/ioctl.h>
-#include <sys/wait.h>
 
 #include <faultline/live/leftovers.hpp>
 #include <faultline/text.hpp>
@@ -13,7 +11,6 @@
 #include "adapters/description/pattern.hpp"
 #include "adapters/live/local/spawn.hpp"
 #include "adapters/live/secrets/masking.hpp"
-#include "adapters/platform/process_group.hpp"
 #include "channel.hpp"
 #include "history/bytes/input.hpp"
 #include "history/json/json.hpp"
@@ -30,7 +27,7 @@ class Program final : public Channel, public std::enable_shared_from_this<Progra
   ~Program() override { end(); }
 
   asio::awaitable<Answer> ask(Question question, Deadline deadline) override {
-    if (auto started = pid_ == 0 ? start() : Result<void>(); !started) co_return broken(started.error().message);
+    if (auto started = child_.pid() == 0 ? start() : Result<void>(); !started) co_return broken(started.error().message);
     // A pipe has room for hundreds of questions: if it is full, nobody reads them.
     const std::string line = line_of(++id_, question, site_.values.at("name"));
     if (::write(input_.get(), line.data(), line.size()) != std::ssize(line)) co_return ended();
@@ -74,35 +71,32 @@ class Program final : public Channel, public std::enable_shared_from_this<Progra
 
   Result<void> start() {
     has_started_ = false;
-    std::array<int, 2> in{-1, -1}, out{-1, -1};
-    const bool piped = ::pipe2(in.data(), O_CLOEXEC) == 0 && ::pipe2(out.data(), O_CLOEXEC) == 0;
-    Descriptor its_input(in[0]), input(in[1]), output(out[0]), its_output(out[1]);
-    const Descriptor log(::open(log_.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600));
-    if (!piped || !log) return Error::environment("it cannot be given pipes and a log: " + errno_text(errno));
+    auto in = open_pipe(), out = open_pipe();
+    if (!in || !out) return in ? out.error() : in.error();
+    const auto log = open_output_file(log_, O_APPEND, 0600);
+    if (!log) return log.error();
     const std::filesystem::path folder = system_.file.parent_path();
-    live::SpawnSpec plan{.command = filled(system_.client.run, site_.values),
-                         .environment = filled(system_.client.environment, site_.values),
-                         .working_directory = folder,
-                         .input = its_input.get(),
-                         .output = its_output.get(),
-                         .errors = log.get()};
-    if (plan.command[0].find('/') != std::string::npos) plan.command[0] = (folder / plan.command[0]).lexically_normal();
+    ChildCommand plan{.words = filled(system_.client.run, site_.values),
+                      .environment = filled(system_.client.environment, site_.values),
+                      .directory = folder,
+                      .input = in.value().reading.get(),
+                      .output = out.value().writing.get(),
+                      .errors = log.value().get()};
+    if (plan.words[0].find('/') != std::string::npos) plan.words[0] = (folder / plan.words[0]).lexically_normal();
     for (const auto& [name, text] : site_.environment) plan.environment[name] = text;
     plan.environment.emplace(live::run_variable, site_.values.at("run"));
     auto child = live::spawn(plan);
     if (!child) return child.error();
-    pid_ = child.value().pid();
-    ::fcntl(input.get(), F_SETFL, O_NONBLOCK);
-    input_ = std::move(input);
-    output_.assign(output.release());
-    return child.value().release();
+    child_ = std::move(child).value();
+    input_ = std::move(in.value().writing);
+    ::fcntl(input_.get(), F_SETFL, O_NONBLOCK);
+    output_.assign(out.value().reading.release());
+    return {};
   }
 
-  // Its status, as of wait(2).
-  int end() {
-    if (pid_ == 0) return 0;
-    const int status = end_process_group(pid_);
-    pid_ = 0;
+  ChildEnd end() {
+    if (child_.pid() == 0) return {};
+    const ChildEnd status = child_.end();
     mask_own_log();
     boost::system::error_code ignored;
     output_.close(ignored);
@@ -113,8 +107,8 @@ class Program final : public Channel, public std::enable_shared_from_this<Progra
   }
 
   Answer ended() {
-    const int status = end();
-    return {.error = WIFEXITED(status) ? "the client exited with status " + std::to_string(WEXITSTATUS(status))
+    const ChildEnd status = end();
+    return {.error = status.signal == 0 ? "the client exited with status " + std::to_string(status.exit_code)
                                        : "the client ended"};
   }
 
@@ -165,7 +159,7 @@ class Program final : public Channel, public std::enable_shared_from_this<Progra
   const Site site_;
   const std::filesystem::path log_;
   std::uint64_t masked_bytes_ = 0;  // of the log
-  pid_t pid_ = 0;
+  Child child_;
   Descriptor input_;
   asio::posix::stream_descriptor output_;
   asio::steady_timer timer_;

@@ -152,7 +152,7 @@ class ModelProgram(AsAUser):
             self.expect(f'faultline check h.jsonl {REGISTER} --certificate c.json', 3, message)
             self.assertNotIn('inearizable', self.said)
             self.assertFalse((self.folder / 'c.json').exists())
-        self.expect('faultline check h.jsonl --model-program ./missing', 3, 'cannot be started: ./missing: No such file')
+        self.expect('faultline check h.jsonl --model-program ./missing', 3, 'cannot start ./missing: No such file')
         self.write('kv/model.py', right.replace("random.Random(asked['seed'])", 'random.Random()'))
         self.expect(f'faultline run --system kv {REGISTER}', 3, 'answered one request in two ways .*"propose"')
 

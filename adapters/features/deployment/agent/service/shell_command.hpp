@@ -1,8 +1,6 @@
 // The user's commands on a node. Their output is appended to a log. One owner.
 #pragma once
 
-#include <sys/types.h>
-
 #include <filesystem>
 #include <map>
 #include <memory>
@@ -11,6 +9,8 @@
 
 #include <faultline/result.hpp>
 #include <faultline/time.hpp>
+
+#include "adapters/platform/child.hpp"
 
 namespace faultline::live::agent {
 
@@ -31,20 +31,16 @@ class ShellCommand {
   static Result<std::unique_ptr<ShellCommand>> start(const std::string& command,
                                                      const std::map<std::string, std::string>& environment,
                                                      const std::filesystem::path& log);
-  ~ShellCommand();  // kills its process group if it still runs
-  ShellCommand(const ShellCommand&) = delete;
-  ShellCommand& operator=(const ShellCommand&) = delete;
+  // Kills its process group only if it still runs. Otherwise that may hold a daemon.
+  ~ShellCommand() { child_.ended(); }
 
   // Nothing: it still runs.
   const std::optional<ShellResult>& result();
 
  private:
-  ShellCommand(pid_t pid, std::filesystem::path log, std::streamoff begin)
-      : pid_(pid), log_(std::move(log)), begin_(begin) {}
-
-  pid_t pid_;
-  std::filesystem::path log_;
-  std::streamoff begin_;
+  Child child_;
+  Descriptor log_;
+  off_t begin_ = 0;  // of its output in the log
   std::optional<ShellResult> result_;
 };
 

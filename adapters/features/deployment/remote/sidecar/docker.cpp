@@ -29,8 +29,8 @@ class DockerContainer final : public MemberContainer {
     facts_.addresses.insert(container_.ipv6_addresses.begin(), container_.ipv6_addresses.end());
   }
 
-  Result<std::unique_ptr<ChildProcess>> start_agent(const AgentLaunch& launch) override {
-    auto exits = ChildProcess::start(agent::exit_events_command(runtime_.program(), container_.id));
+  Result<CommandStream> start_agent(const AgentLaunch& launch) override {
+    auto exits = CommandStream::start(agent::exit_events_command(runtime_.program(), container_.id));
     if (!exits) return exits.error();
     exits_ = std::move(exits).value();
     oom_watch_.emplace(container_.id, container_.pid);
@@ -41,7 +41,7 @@ class DockerContainer final : public MemberContainer {
     if (!intent) return intent.error();
     note_removal_ = [&journal = launch.journal, id = intent.value()] { journal.healed(id); };
     if (auto created = create_sidecar(launch); !created) return created.error();
-    return ChildProcess::start({runtime_.program(), "start", "--attach", "--interactive", launch.name});
+    return CommandStream::start({runtime_.program(), "start", "--attach", "--interactive", launch.name});
   }
 
   void remove_sidecar() override {
@@ -97,7 +97,7 @@ class DockerContainer final : public MemberContainer {
   Runtime runtime_;
   Inspected container_;
   std::string image_;
-  std::unique_ptr<ChildProcess> exits_;  // prints the member's exit status
+  std::optional<CommandStream> exits_;  // prints the member's exit status
   std::optional<agent::OomWatch> oom_watch_;
   bool has_oom_event_ = false;
   std::vector<std::string> removal_;

@@ -102,11 +102,11 @@ class Pod final : public MemberContainer {
     return add_sidecar("faultline-" + fresh_run_id(), {}, "?dryRun=All");
   }
 
-  Result<std::unique_ptr<ChildProcess>> start_agent(const AgentLaunch& launch) override {
+  Result<CommandStream> start_agent(const AgentLaunch& launch) override {
     if (auto added = add_sidecar(launch.name, launch.arguments, ""); !added) return added.error();
     if (auto runs = await_sidecar(launch.name); !runs) return runs.error();
-    auto stream = ChildProcess::start(kubectl(via_, {"attach", name_, "-c", launch.name, "--stdin", "--quiet"}));
-    const auto sent = stream ? send_agent(*stream.value(), launch.program) : stream.error();
+    auto stream = CommandStream::start(kubectl(via_, {"attach", name_, "-c", launch.name, "--stdin", "--quiet"}));
+    const auto sent = stream ? send_agent(stream.value(), launch.program) : stream.error();
     if (sent) return stream;
     return Error::environment(fmt::format("the agent did not start in {}: {}", facts_.name, sent.error().message),
                               sent.error().remedy.empty() ? image_remedy : sent.error().remedy);
@@ -148,10 +148,10 @@ class Pod final : public MemberContainer {
   }
 
   Result<bool> look_up_key(const MemberHostsOptions& options, const RunningMember& member) const {
-    const auto tunnel = ChildProcess::start(
+    auto tunnel = CommandStream::start(
         kubectl(via_, {"port-forward", "--address=127.0.0.1", "pod/" + name_, fmt::format(":{}", facts_.client.port)}));
     // "Forwarding from 127.0.0.1:40125 -> 2379"
-    const auto line = tunnel ? tunnel.value()->read_line(kubectl_limit) : tunnel.error();
+    const auto line = tunnel ? tunnel.value().read_line(kubectl_limit) : tunnel.error();
     if (!line) return line.error();
     const int port = std::atoi(line.value().c_str() + line.value().find(':') + 1);
     return options.is_member_at(member, {"127.0.0.1", static_cast<std::uint16_t>(port)});
@@ -216,7 +216,7 @@ class Pod final : public MemberContainer {
   }
 
   // The other side is sidecar_script.
-  static Result<void> send_agent(ChildProcess& stream, const std::filesystem::path& program) {
+  static Result<void> send_agent(CommandStream& stream, const std::filesystem::path& program) {
     if (auto sent = stream.send("\n", kubectl_limit); !sent) return sent;
     const auto platform = stream.read_line(kubectl_limit);
     if (!platform) return Error::environment(platform.error().message, "allow `get` and `create` on pods/attach");

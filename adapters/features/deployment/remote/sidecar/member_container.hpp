@@ -7,7 +7,7 @@
 #include <faultline/live/member_hosts.hpp>
 
 #include "adapters/features/deployment/agent/wire/daemon_exit.hpp"
-#include "child_process.hpp"
+#include "command_stream.hpp"
 
 namespace faultline::live::remote {
 
@@ -47,7 +47,7 @@ class MemberContainer {
 
   [[nodiscard]] const Facts& facts() const { return facts_; }
   // Returns the stream of the agent's requests and replies.
-  virtual Result<std::unique_ptr<ChildProcess>> start_agent(const AgentLaunch& launch) = 0;
+  virtual Result<CommandStream> start_agent(const AgentLaunch& launch) = 0;
   // REQUIRES: that stream has been closed, if there was one.
   virtual void remove_sidecar() = 0;
   // It prints no earlier lines.

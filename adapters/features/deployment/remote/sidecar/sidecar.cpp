@@ -25,7 +25,7 @@ void Sidecar::follow_log() {
   if (log_.empty() || !run_checked(container_->log_command(/*follows=*/false), "", "")) return;
   std::error_code reported_below;
   std::filesystem::create_directories(log_.parent_path(), reported_below);
-  auto follower = ChildProcess::start(container_->log_command(/*follows=*/true), log_);
+  auto follower = CommandStream::start(container_->log_command(/*follows=*/true), log_);
   has_log_ = follower.ok();
   if (follower) log_follower_ = std::move(follower).value();
 }

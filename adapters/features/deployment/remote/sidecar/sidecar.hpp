@@ -36,7 +36,7 @@ class Sidecar {
   std::unique_ptr<MemberContainer> container_;
   std::filesystem::path log_;
   Leftovers& journal_;
-  std::unique_ptr<ChildProcess> stream_, log_follower_;
+  std::optional<CommandStream> stream_, log_follower_;
   bool has_log_ = false, has_awaited_exit_ = false;
   std::optional<agent::DaemonExit> exit_;
 };

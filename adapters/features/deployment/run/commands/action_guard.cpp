@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <fcntl.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 
@@ -159,13 +160,13 @@ int guard_action(const GuardedAction& guarded) {
 }  // namespace
 
 Result<Child> start_action_guard(const GuardedAction& guarded, const std::filesystem::path& error_file) {
-  return Child::start({.program = "/proc/self/exe",
-                       .words = {guard_flag},
-                       .out = error_file,
-                       .err = "/dev/null",
-                       .inherits_descriptors = false,
-                       .outlives_parent = guarded.finishes_alone,
-                       .variables = {fmt::format("{}={}", guard_task_variable, encode_task(guarded))}});
+  const auto output = open_output_file(error_file, O_TRUNC);
+  if (!output) return output.error();
+  return Child::start({.words = {"/proc/self/exe", guard_flag},
+                       .environment = {{guard_task_variable, encode_task(guarded)}},
+                       .output = output.value().get(),
+                       .group = ChildCommand::Group::own,
+                       .death_signal = guarded.finishes_alone ? 0 : SIGTERM});
 }
 
 // A signal to the guard's whole group could hit the undo, which is in that group for a moment after its fork.

@@ -89,7 +89,7 @@ Result<void> identify_member(live::RunningTarget& target, const live::RunningMem
   if (!guard) return guard.error();
   auto identified = examine_addresses(target, member, guard.value(), scratch_file);
   cut_action_short(guard.value());
-  while (guard.value().pid() > 0 && !guard.value().ended()) wait_for_any({&guard.value()}, std::chrono::seconds(1));
+  while (!guard.value().ended()) wait_for_any({&guard.value()}, std::chrono::seconds(1));
   std::error_code ignored;
   std::filesystem::remove(scratch_file, ignored);
   return identified;

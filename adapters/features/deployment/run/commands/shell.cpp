@@ -91,12 +91,9 @@ Result<Child> start_logged(const std::vector<std::string>& words, const std::fil
   std::filesystem::create_directories(log.parent_path(), ignored);
   // An undo has to run even if the log cannot be opened any more.
   constexpr const char* redirection = R"(command exec >>"$0" 2>&1; exec "$@")";
-  ChildCommand command{.program = "/bin/sh",
-                       .words = {"-c", redirection, log.string()},
-                       .out = "/dev/null",
-                       .err = "/dev/null",
-                       .inherits_descriptors = false,
-                       .outlives_parent = outlives_faultline};
+  ChildCommand command{.words = {"/bin/sh", "-c", redirection, log.string()},
+                       .group = ChildCommand::Group::own,
+                       .death_signal = outlives_faultline ? 0 : SIGTERM};
   command.words.insert(command.words.end(), words.begin(), words.end());
   return Child::start(command);
 }

@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <map>
 
-#include "adapters/platform/process/process.hpp"
+#include "adapters/platform/child.hpp"
 
 namespace faultline::runner {
 

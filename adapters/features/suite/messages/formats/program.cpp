@@ -8,8 +8,7 @@
 
 #include <array>
 
-#include "adapters/platform/child_start.hpp"
-#include "adapters/platform/process_group.hpp"
+#include "adapters/platform/child.hpp"
 #include "adapters/platform/system.hpp"
 #include "history/base/base64.hpp"
 #include "history/base/descriptor.hpp"
@@ -22,33 +21,24 @@ namespace {
 
 // The first answer may have to wait for a compiler.
 constexpr std::chrono::seconds program_start_limit{60};
-constexpr int cannot_execute = 127;
 
 // Its stdin and stdout are one socket, because writing to a socket need not raise SIGPIPE.
 class DecoderProcess {
  public:
   explicit DecoderProcess(const FormatOptions& options) {
     const std::string log_path = options.program_log.empty() ? "/dev/null" : options.program_log.string();
-    const Descriptor log(::open(log_path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
-    if (!log) unreadable("its log cannot be created: " + errno_text(errno));
-    std::array<int, 2> ends{};
-    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) unreadable(errno_text(errno));
-    socket_ = Descriptor(ends[0]);
-    const Descriptor other_end(ends[1]);
-    const ChildCommand command{.program = options.program.front(),
-                               .words = {options.program.begin() + 1, options.program.end()},
-                               .ends_at_once = true,
-                               .inherits_descriptors = false,
-                               .directory = options.directory};
-    const auto child = start_child(command, {other_end.get(), other_end.get(), log.get()});
+    const auto log = open_output_file(log_path, O_APPEND);
+    auto ends = log ? open_socket_pair() : log.error();
+    if (!ends) unreadable(ends.error().message);
+    socket_ = std::move(ends.value().reading);
+    auto child = Child::start({.words = options.program,
+                               .directory = options.directory,
+                               .input = ends.value().writing.get(),
+                               .output = ends.value().writing.get(),
+                               .errors = log.value().get()});
     if (!child) unreadable(child.error().message);
-    pid_ = child.value();
+    child_ = std::move(child).value();
   }
-  ~DecoderProcess() {
-    if (pid_ > 0) end_process_group(pid_);
-  }
-  DecoderProcess(const DecoderProcess&) = delete;
-  DecoderProcess& operator=(const DecoderProcess&) = delete;
 
   std::string exchange(std::string_view request, std::chrono::seconds limit) {
     const Stopwatch since;
@@ -76,13 +66,11 @@ class DecoderProcess {
     const ssize_t count = ::recv(socket_.get(), chunk_.data(), chunk_.size(), MSG_DONTWAIT);
     if (count > 0) checked_size(answer.append(chunk_.data(), count).size());
     if (count > 0 || (count < 0 && (errno == EAGAIN || errno == EINTR))) return;
-    const int status = end_process_group(std::exchange(pid_, 0));
-    if (!WIFEXITED(status)) unreadable("it crashed or closed its output");
-    if (WEXITSTATUS(status) == cannot_execute) unreadable("its command or directory was not found, or cannot be used");
-    unreadable(fmt::format("it exited with status {}", WEXITSTATUS(status)));
+    const ChildEnd end = child_.end();
+    unreadable(end.signal != 0 ? "it crashed or closed its output" : fmt::format("it exited with status {}", end.exit_code));
   }
 
-  pid_t pid_ = 0;
+  Child child_;
   Descriptor socket_;
   std::array<char, 65536> chunk_{};
 };
