@@ -29,7 +29,7 @@ constexpr std::size_t most_summarised = 50, most_lines = 10, most_notes = 20, lo
 // What a campaign reports was read from files, and is of any length.
 std::string as_code(std::string_view text) { return code(harmless(text)); }
 std::string as_prose(std::string_view text) { return prose(spoken(text)); }
-std::string as_xml(std::string_view text) { return xml(spoken(text)); }
+
 const CampaignFinding* finding_of(const CampaignReport& report, const CampaignCell& cell) {
   for (const CampaignFinding& f : report.findings) {
     const bool here = std::find(f.mixes.begin(), f.mixes.end(), cell.nemesis) != f.mixes.end();
@@ -38,25 +38,23 @@ const CampaignFinding* finding_of(const CampaignReport& report, const CampaignCe
   return nullptr;
 }
 
-std::string failure_element(const CampaignFinding& f) {
-  return fmt::format("      <failure type=\"{}\" message=\"{}\">{}\n{}</failure>\n", as_xml(f.anomaly),
-                     as_xml(f.sentence), as_xml(rate_text(f)), as_xml(f.repro));
+JunitResult junit_failure_of(const CampaignFinding& f) {
+  return {JunitResult::Kind::failure, spoken(f.anomaly), spoken(f.sentence),
+          spoken(rate_text(f)) + "\n" + spoken(f.repro)};
 }
 
-std::string case_result(const CampaignReport& report, const CampaignCell& cell) {
+JunitResult case_result(const CampaignReport& report, const CampaignCell& cell) {
+  using enum JunitResult::Kind;
   if (cell.canary) return {};
   if (cell.violated > 0) {
     const CampaignFinding* f = finding_of(report, cell);
-    if (f != nullptr) return failure_element(*f);
-    return fmt::format("      <failure type=\"violation\" message=\"{} of {} runs\"/>\n", cell.violated, cell.runs);
+    if (f != nullptr) return junit_failure_of(*f);
+    return {failure, "violation", fmt::format("{} of {} runs", cell.violated, cell.runs)};
   }
-  if (cell.broken > 0)
-    return fmt::format("      <error type=\"harness\" message=\"{} of {} runs broke\"/>\n", cell.broken, cell.runs);
+  if (cell.broken > 0) return {error, "harness", fmt::format("{} of {} runs broke", cell.broken, cell.runs)};
   if (cell.unknown + cell.not_run > 0)
-    return fmt::format("      <skipped message=\"not tested: {} without a verdict, {} not done\"/>\n", cell.unknown,
-                       cell.not_run);
-  if (cell.known > 0)
-    return fmt::format("      <system-out>{} of {} runs with a known finding</system-out>\n", cell.known, cell.runs);
+    return {skipped, "", fmt::format("not tested: {} without a verdict, {} not done", cell.unknown, cell.not_run)};
+  if (cell.known > 0) return {.text = fmt::format("{} of {} runs with a known finding", cell.known, cell.runs)};
   return {};
 }
 
@@ -163,15 +161,10 @@ std::string render_campaign_markdown(const CampaignReport& report) {
 }
 
 std::string render_campaign_junit(const CampaignReport& report) {
-  std::size_t tests = 0, failures = 0, errors = 0, skipped = 0;
-  std::string cases;
-  const auto add_case = [&](std::string_view group, std::string_view name, const std::string& result) {
-    ++tests;
-    failures += result.find("<failure") != std::string::npos ? 1 : 0;
-    errors += result.find("<error") != std::string::npos ? 1 : 0;
-    skipped += result.find("<skipped") != std::string::npos ? 1 : 0;
-    cases += fmt::format("    <testcase classname=\"{}\" name=\"{}\">\n{}    </testcase>\n", as_xml(group),
-                         as_xml(name), result);
+  using enum JunitResult::Kind;
+  std::vector<JunitCase> cases;
+  const auto add_case = [&cases](std::string_view group, std::string_view name, JunitResult result) {
+    cases.push_back({spoken(group), spoken(name), std::move(result)});
   };
   std::set<const CampaignFinding*> reported;
   for (const CampaignCell& cell : report.cells) {
@@ -181,39 +174,28 @@ std::string render_campaign_junit(const CampaignReport& report) {
   // A test case has one failure, and a cell may have several findings.
   for (const CampaignFinding& f : report.findings) {
     if (f.state == FindingState::known || reported.contains(&f)) continue;
-    add_case(f.target + " × " + f.workload, cause_text(f.cause, f.anomaly), failure_element(f));
+    add_case(f.target + " × " + f.workload, cause_text(f.cause, f.anomaly), junit_failure_of(f));
   }
-  for (const RefusedTest& test : refused_tests(report)) {
-    add_case("the Raft suite", test.name,
-             fmt::format("      <failure type=\"refused\" message=\"{}\"/>\n", xml(refusal_sentence(test))));
-  }
+  for (const RefusedTest& test : refused_tests(report))
+    add_case("the Raft suite", test.name, {failure, "refused", refusal_sentence(test)});
   // The runs that it did finish would look like a pass.
-  if (const std::string reason = why_unfinished(report); !reason.empty()) {
-    add_case(report.hunt ? "hunt" : "campaign", "it ran to its end",
-             fmt::format("      <error type=\"unfinished\" message=\"{}\"/>\n", as_xml(reason)));
-  }
-  for (const std::string& gap : required_gaps(report)) add_case("not tested", gap, "      <skipped/>\n");
+  if (const std::string reason = why_unfinished(report); !reason.empty())
+    add_case(report.hunt ? "hunt" : "campaign", "it ran to its end", {error, "unfinished", spoken(reason)});
+  for (const std::string& gap : required_gaps(report)) add_case("not tested", gap, {skipped});
   for (const TestGoal& gap : missing_faults(campaign_properties(report))) {
-    const char* const element = gap.is_lost_fault() ? "error" : "skipped";
     add_case("not tested", gap.scope.empty() ? gap.name : gap.name + " in " + gap.scope,
-             fmt::format("      <{} message=\"{}\"/>\n", element, as_xml(gap.reason)));
+             {gap.is_lost_fault() ? error : skipped, "", spoken(gap.reason)});
   }
   for (const CampaignCanary& c : report.canaries) {
     const bool missed = c.found == 0 && report.shard.empty();
-    const std::string error = fmt::format("      <error type=\"canary\" message=\"{} was {}; expected {}\"/>\n",
-                                          as_xml(c.name), canary_word(c), as_xml(c.expected));
-    add_case("planted bug", c.name, missed ? error : "");
+    const std::string message =
+        fmt::format("{} was {}; expected {}", spoken(c.name), canary_word(c), spoken(c.expected));
+    add_case("planted bug", c.name, missed ? JunitResult{error, "canary", message} : JunitResult());
   }
-  std::string properties = properties_for_junit(campaign_properties(report));
+  JunitProperties properties = properties_for_junit(campaign_properties(report));
   if (const std::string programs = tested_programs(report); !programs.empty())
-    properties.insert(0, fmt::format("      <property name=\"system\" value=\"{}\"/>\n", xml(programs)));
-  const std::string counts = fmt::format("tests=\"{}\" failures=\"{}\" errors=\"{}\" skipped=\"{}\" time=\"{:.3f}\"",
-                                         tests, failures, errors, skipped, report.seconds);
-  return fmt::format(
-      "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"faultline\" {}>\n  <testsuite name=\"{}\" "
-      "{}>\n    <properties>\n{}    </properties>\n{}  "
-      "</testsuite>\n</testsuites>\n",
-      counts, as_xml(report.name), counts, properties, cases);
+    properties.emplace(properties.begin(), "system", programs);
+  return junit_file(spoken(report.name), properties, cases, report.seconds);
 }
 
 std::string render_campaign_annotations(const CampaignReport& report) {

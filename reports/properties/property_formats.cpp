@@ -101,12 +101,12 @@ std::string properties_for_markdown(const std::vector<Property>& properties) {
   return table + "\n";
 }
 
-std::string properties_for_junit(const std::vector<Property>& properties) {
-  std::string elements;
+JunitProperties properties_for_junit(const std::vector<Property>& properties) {
+  JunitProperties elements;
   for (const Property& property : properties) {
     const char* const held = property.state() == Property::State::held ? "held: " : "";
     const std::string value = fmt::format("{}{}", held, fmt::join(property_details(property), "; "));
-    elements += fmt::format("      <property name=\"{}\" value=\"{}\"/>\n", xml(outside(property.claim)), xml(value));
+    elements.emplace_back(outside(property.claim), value);
   }
   return elements;
 }

@@ -6,6 +6,8 @@
 
 #include "json_writer.hpp"
 
+#include "reports/text/junit_file.hpp"
+
 namespace faultline::reports {
 
 // The whole list of a live run whose history was checked, or of a file with a program's properties. It is empty for
@@ -26,7 +28,7 @@ std::vector<std::string> property_details(const Property& property);
 std::string properties_for_terminal(const std::vector<Property>& properties);
 std::string properties_for_markdown(const std::vector<Property>& properties);
 // One <property> element for each. A test case would make a property that is not offered look like a skipped test.
-std::string properties_for_junit(const std::vector<Property>& properties);
+JunitProperties properties_for_junit(const std::vector<Property>& properties);
 void write_properties(JsonWriter& json, const std::vector<Property>& properties);
 
 }  // namespace faultline::reports

@@ -15,7 +15,7 @@
 #include "suite_lines.hpp"
 #include "suite_report.hpp"
 #include "text/annotation_lines.hpp"
-#include "text/escapes.hpp"
+#include "text/junit_file.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {
@@ -94,24 +94,24 @@ const char* selection_of(const SuiteReport& report) {
   return report.are_tests_named ? "named" : "all";
 }
 
-std::string junit_failure(const SuiteReport& report, const SuiteProblem& problem) {
+JunitResult junit_failure(const SuiteReport& report, const SuiteProblem& problem) {
   std::vector<std::string> lines = explanation_lines(report, problem);
   lines.insert(lines.begin(), title_and_test(report, problem));
   lines.push_back(harmless(problem.command));
   for (std::string& detail : detail_lines(report, problem)) lines.push_back(std::move(detail));
-  return fmt::format(R"(<failure message="{}">{}</failure>)", xml(spoken(problem.sentence)), xml(join(lines, "\n")));
+  return {JunitResult::Kind::failure, "", spoken(problem.sentence), join(lines, "\n")};
 }
 
-std::string junit_result(const SuiteReport& report, const SuiteTest& test) {
+JunitResult junit_result(const SuiteReport& report, const SuiteTest& test) {
   if (test.state() == SuiteState::failed) return junit_failure(report, *report.problem_of(test));
   for (const RefusedTest& refused : report.refused()) {
-    if (refused.name == test.name) return fmt::format(R"(<failure message="{}"/>)", xml(refusal_sentence(refused)));
+    if (refused.name == test.name) return {JunitResult::Kind::failure, "", refusal_sentence(refused)};
   }
   std::vector<std::string> lines = unplayed_lines(report, test);
   if (test.state() == SuiteState::known) lines.insert(lines.begin(), test_line(report, test).text);
-  if (test.state() != SuiteState::passed) return fmt::format(R"(<skipped message="{}"/>)", xml(join(lines, "; ")));
+  if (test.state() != SuiteState::passed) return {JunitResult::Kind::skipped, "", join(lines, "; ")};
   lines.insert(lines.begin(), test.is_complete() ? "passed" : "passed, but not played in full");
-  return "<system-out>" + xml(join(lines, "\n")) + "</system-out>";
+  return {.text = join(lines, "\n")};
 }
 
 }  // namespace
@@ -181,39 +181,23 @@ std::string render_suite_annotations(const SuiteReport& report) {
 }
 
 std::string render_suite_junit(const SuiteReport& report) {
-  const std::string system = xml(outside(report.system));
-  std::string cases;
-  const auto add_case = [&](std::string_view topic, std::string_view name, const std::string& result,
-                            double seconds = 0) {
-    cases += fmt::format("    <testcase classname=\"{}.{}\" name=\"{}\" time=\"{:.1f}\">{}</testcase>\n", system,
-                         xml(topic), xml(name), seconds, result);
-  };
-  for (const SuiteTest& test : report.tests) add_case(test.topic, test.name, junit_result(report, test), test.seconds);
-  std::size_t unexplained = 0;
+  using enum JunitResult::Kind;
+  const std::string system = outside(report.system), suite = system + ".Suite";
+  std::vector<JunitCase> cases;
+  cases.reserve(report.tests.size());
+  for (const SuiteTest& test : report.tests)
+    cases.push_back(
+        {fmt::format("{}.{}", system, test.topic), std::string(test.name), junit_result(report, test), test.seconds});
   for (const SuiteProblem& problem : report.problems) {
-    if (problem.is_known || report.test_of(problem) != nullptr) continue;
-    add_case("Suite", problem.id, junit_failure(report, problem));
-    ++unexplained;
+    if (!problem.is_known && report.test_of(problem) == nullptr)
+      cases.push_back({suite, problem.id, junit_failure(report, problem)});
   }
-  for (const CampaignFinding* finding : report.lone_findings()) {
-    add_case("Suite", "finding-" + finding->id,
-             fmt::format(R"(<failure message="{}"/>)", xml(spoken(finding->sentence))));
-    ++unexplained;
-  }
+  for (const CampaignFinding* finding : report.lone_findings())
+    cases.push_back({suite, "finding-" + finding->id, {failure, "", spoken(finding->sentence)}});
   // Skipped tests alone would look like a pass.
-  const std::string reason = why_no_pass(report);
-  const std::size_t errors = reason.empty() ? 0 : 1;
-  const std::size_t failures = report.count(SuiteState::failed) + report.refused().size();
-  if (errors > 0) add_case("Suite", "enough was tested", fmt::format(R"(<error message="{}"/>)", xml(reason)));
-  const std::size_t skipped = report.tests.size() - failures - report.count(SuiteState::passed);
-  return fmt::format(R"(<?xml version="1.0" encoding="UTF-8"?>
-<testsuites>
-  <testsuite name="faultline suite {}" tests="{}" failures="{}" errors="{}" skipped="{}" time="{:.1f}">
-{}  </testsuite>
-</testsuites>
-)",
-                     system, report.tests.size() + unexplained + errors, failures + unexplained, errors, skipped,
-                     report.seconds, cases);
+  if (const std::string reason = why_no_pass(report); !reason.empty())
+    cases.push_back({suite, "enough was tested", {error, "", reason}});
+  return junit_file("faultline suite " + system, {}, cases, report.seconds);
 }
 
 }  // namespace faultline::reports
