@@ -13,7 +13,6 @@ namespace faultline::reports {
 // "A follower served a stale read", "A node crashed"
 std::string finding_title(std::string_view finding_class, std::string_view cause);
 std::string finding_title(const CampaignFinding& finding);
-std::string finding_title(const CampaignGone& finding);
 // From a signature such as "one-vote, across a restart": "A node voted twice in one term, across a restart".
 std::string broken_rule_title(std::string_view signature);
 

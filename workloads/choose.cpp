@@ -150,10 +150,6 @@ Generator on_clients(Generator generator) {
 }
 Generator on_nemesis(Generator generator) { return on_workers(WorkerSet::of(nemesis_worker), std::move(generator)); }
 
-Generator by_role(Generator clients, Generator nemesis) {
-  return any({on_clients(std::move(clients)), on_nemesis(std::move(nemesis))});
-}
-
 Generator each_worker(Generator generator) {
   return make_generator<Divided>([generator = std::move(generator)](WorkerSet workers) {
     std::vector<Generator> parts;

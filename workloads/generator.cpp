@@ -3,8 +3,6 @@
 
 #include "nodes.hpp"
 
-#include <variant>
-
 namespace faultline {
 
 std::optional<Generator> Generator::Node::update(const Context&, const Event&) const { return std::nullopt; }
@@ -78,12 +76,6 @@ Generator::Generator(Invocation invocation) : Generator(make_generator<Once>(std
 
 Generator operations(std::vector<Invocation> invocations) {
   return make_generator<Operations>(std::make_shared<const std::vector<Invocation>>(std::move(invocations)), 0U);
-}
-
-Generator function(Rng rng, Draw draw) {
-  return unfold<std::monostate>(
-      std::move(rng), {},
-      [draw = std::move(draw)](std::monostate&, const Context& context, Rng& r) { return draw(context, r); });
 }
 
 Generator sleep(Duration duration) { return make_generator<Sleep>(duration); }

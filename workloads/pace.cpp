@@ -1,46 +1,9 @@
-// Generators that bound, pace, change or leave out the operations of another.
+// Generators that pace or change the operations of another.
 #include "nodes.hpp"
 
 namespace faultline {
 
 namespace {
-
-struct Limit final : Generator::Node {
-  Limit(std::uint64_t n, Generator g) : left(n), generator(std::move(g)) {}
-  Step op(const Context& context) const override {
-    if (left == 0) return Step::exhausted();
-    Step step = generator.op(context);
-    const std::uint64_t rest = step.is_invoke() ? left - 1 : left;
-    return wrapped(generator, std::move(step),
-                   [&](Generator next) { return make_generator<Limit>(rest, std::move(next)); });
-  }
-  std::optional<Generator> update(const Context& context, const Event& event) const override {
-    return updated(generator, context, event,
-                   [&](Generator next) { return make_generator<Limit>(left, std::move(next)); });
-  }
-  std::uint64_t left;
-  Generator generator;
-};
-
-struct TimeLimit final : Generator::Node {
-  TimeLimit(Duration d, std::optional<Instant> e, Generator g) : duration(d), end(e), generator(std::move(g)) {}
-  Step op(const Context& context) const override {
-    const Instant deadline = end.value_or(later(context.now, duration));
-    if (context.now >= deadline) return Step::exhausted();
-    Step step = generator.op(context);
-    if (step.is_exhausted()) return Step::exhausted();
-    step.until = std::min(step.until, deadline);
-    step.next = make_generator<TimeLimit>(duration, deadline, std::move(*step.next));
-    return step;
-  }
-  std::optional<Generator> update(const Context& context, const Event& event) const override {
-    return updated(generator, context, event,
-                   [&](Generator next) { return make_generator<TimeLimit>(duration, end, std::move(next)); });
-  }
-  Duration duration;
-  std::optional<Instant> end;  // once asked
-  Generator generator;
-};
 
 struct Paced final : Generator::Node {
   Paced(std::optional<Rng> r, Duration i, std::optional<Instant> n, Generator g)
@@ -124,37 +87,7 @@ struct Map final : Generator::Node {
   Generator generator;
 };
 
-struct Filter final : Generator::Node {
-  using Wanted = std::shared_ptr<const std::function<bool(const Event&)>>;
-  Filter(Wanted w, Generator g) : wanted(std::move(w)), generator(std::move(g)) {}
-  Step op(const Context& context) const override {
-    Generator from = generator;
-    for (int skips = 0; skips < skips_max; ++skips) {
-      Step step = from.op(context);
-      if (step.is_invoke() && !(*wanted)(step.event)) {
-        from = std::move(*step.next);
-        continue;
-      }
-      return wrapped(generator, std::move(step),
-                     [&](Generator next) { return make_generator<Filter>(wanted, std::move(next)); });
-    }
-    return Step::pending(context.now + skip_pause, make_generator<Filter>(wanted, std::move(from)));
-  }
-  std::optional<Generator> update(const Context& context, const Event& event) const override {
-    return updated(generator, context, event,
-                   [&](Generator next) { return make_generator<Filter>(wanted, std::move(next)); });
-  }
-  Wanted wanted;
-  Generator generator;
-};
-
 }  // namespace
-
-Generator limit(std::uint64_t count, Generator generator) { return make_generator<Limit>(count, std::move(generator)); }
-
-Generator time_limit(Duration duration, Generator generator) {
-  return make_generator<TimeLimit>(duration, std::nullopt, std::move(generator));
-}
 
 Generator stagger(Rng rng, Duration mean, Generator generator) {
   FL_ASSERT(mean >= Duration::zero());
@@ -174,11 +107,6 @@ Generator in_bursts(Rng rng, Duration mean_silence, Generator generator) {
 Generator map(std::function<Event(Event)> change, Generator generator) {
   return make_generator<Map>(std::make_shared<const std::function<Event(Event)>>(std::move(change)),
                              std::move(generator));
-}
-
-Generator filter(std::function<bool(const Event&)> wanted, Generator generator) {
-  return make_generator<Filter>(std::make_shared<const std::function<bool(const Event&)>>(std::move(wanted)),
-                                std::move(generator));
 }
 
 }  // namespace faultline

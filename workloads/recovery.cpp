@@ -76,16 +76,6 @@ Availability common_part(const Availability& a, const Availability& b) {
 
 }  // namespace
 
-void Patience::slept(Duration wanted, Duration actual) {
-  constexpr Duration usual_delay = std::chrono::milliseconds(200);
-  if (actual > wanted + usual_delay) {
-    lost_ += actual - wanted;
-  } else {
-    // A short starvation must not leave a stall undecided that then lasts on a quiet machine.
-    lost_ -= std::min(lost_, wanted / 10);
-  }
-}
-
 ServiceProbe::ServiceProbe(const WorkloadInfo& workload, const std::vector<std::string>& nodes,
                            std::int64_t first_value)
     : workload_(workload), last_value_(first_value) {

@@ -9,7 +9,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cmath>
 #include <set>
 
@@ -338,15 +337,6 @@ Result<Workload> make_workload(std::string_view name, const WorkloadOptions& opt
   return Workload{.info = row.value()->info,
                   .clients = work.value().is_paced ? unpaced : stagger(rng.fork("pace"), interval, std::move(unpaced)),
                   .final_reads = options.final_reads ? std::move(work.value().final_reads) : nullptr};
-}
-
-Result<double> parse_rate(std::string_view text) {
-  double rate = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), rate);
-  const std::string_view unit = text.substr(static_cast<std::size_t>(end - text.data()));
-  if (error == std::errc{} && unit == "/s" && std::isfinite(rate) && rate > 0 && rate <= highest_rate) return rate;
-  return Error::bad_input(fmt::format("'{}' is not a rate", escape_controls(clip(text, 80))),
-                          "write operations per second, more than 0: \"200/s\"");
 }
 
 std::function<Generator(const History&)> final_reads_for(const Workload& workload, std::string_view consistency) {

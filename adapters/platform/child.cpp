@@ -128,7 +128,8 @@ int poll_timeout(Duration limit) {
 
 Result<StreamEnds> stream_ends(int result, const std::array<int, 2>& ends) {
   if (result != 0)
-    return Error::environment("cannot create a pipe: " + errno_text(errno), "raise the limit of open files (ulimit -n)");
+    return Error::environment("cannot create a pipe: " + errno_text(errno),
+                              "raise the limit of open files (ulimit -n)");
   for (const int end : ends) ::fcntl(end, F_SETFD, FD_CLOEXEC);
   return StreamEnds{.reading = Descriptor(ends[0]), .writing = Descriptor(ends[1])};
 }

@@ -32,7 +32,7 @@ struct ChildCommand {
   std::string program = {};                             // the file to execute; empty: the first word, from PATH
   std::map<std::string, std::string> environment = {};  // in addition to that of this process
   bool (*is_withheld)(std::string_view variable) = nullptr;
-  std::filesystem::path directory = {};     // empty: that of this process
+  std::filesystem::path directory = {};      // empty: that of this process
   int input = -1, output = -1, errors = -1;  // -1: /dev/null
   Group group = Group::session;
 

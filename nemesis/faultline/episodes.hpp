@@ -28,8 +28,7 @@ struct EpisodeOptions {
   Recipe recipe = {};        // parts that all of them have. Without any, half of the seeds compose episodes
   bool sees_elections = false;
   bool adds_without_vote = false;  // so that a member which is added and never started costs no majority
-  std::uint64_t most_burst_writes = 200;
-  bool has_spare = true;  // a node that can join
+  bool has_spare = true;           // a node that can join
   bool takes_large_values = false;
 };
 

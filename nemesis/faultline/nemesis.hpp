@@ -122,7 +122,7 @@ struct NemesisOptions {
 };
 
 struct Nemesis {
-  Generator faults;  // endless; for on_nemesis() or by_role(); exhausted if no package was asked for
+  Generator faults;  // endless; for on_nemesis(); exhausted if no package was asked for
   Generator heal;    // for Plan::heal
 };
 

@@ -17,8 +17,7 @@
 #include "text/tested_programs.hpp"
 #include "words.hpp"
 
-namespace faultline {
-namespace reports {
+namespace faultline::reports {
 namespace {
 
 constexpr const char* campaign_rules = R"css(
@@ -195,8 +194,4 @@ std::string render_campaign_page(const CampaignReport& report, const CampaignExt
        .folder = report.folder});
 }
 
-}  // namespace reports
-
-std::string render_campaign_html(const CampaignReport& report) { return reports::render_campaign_page(report, {}); }
-
-}  // namespace faultline
+}  // namespace faultline::reports

@@ -12,8 +12,7 @@
 #include "text/tested_programs.hpp"
 #include "words.hpp"
 
-namespace faultline {
-namespace reports {
+namespace faultline::reports {
 namespace {
 
 std::string finding_in_full(const CampaignReport& report, const CampaignFinding& finding, std::size_t number,
@@ -108,11 +107,4 @@ std::string campaign_for_terminal(const CampaignReport& report, const std::strin
   return screen_of({tested, findings, closing}, style);
 }
 
-}  // namespace reports
-
-std::string render_campaign_terminal(const CampaignReport& report, bool utf8) {
-  return reports::campaign_for_terminal(report, report.folder.empty() ? "" : report.folder + "/index.html",
-                                        {.utf8 = utf8});
-}
-
-}  // namespace faultline
+}  // namespace faultline::reports

@@ -138,12 +138,9 @@ struct HuntSituation {
 
 struct HuntSummary {
   double cpu_seconds = 0, recovery_seconds = 0;  // the latter is 0 if it was not measured
-  std::vector<std::string> groups_never_injected;
   std::vector<std::string> workloads_never_run = {};
-  std::size_t episode_pairs = 0;  // of the main parts of composed episodes, that the system can take
-  std::vector<std::string> pairs_never_injected = {};  // "condition=slow-disk,load=burst"
   std::uint64_t episodes = 0;
-  std::vector<HuntSituation> situations = {};  // Reports show these instead of the groups and pairs above.
+  std::vector<HuntSituation> situations = {};
 };
 // The stage of a hunt's run, such as "sampled", in words that need no manual.
 std::string stage_text(const std::string& stage);
@@ -221,13 +218,11 @@ std::string campaign_verdict(const CampaignReport& report);   // violated, broke
 std::string campaign_headline(const CampaignReport& report);  // "✗ 2 violations, 1 of them new"
 std::string campaign_sentence(const CampaignReport& report);  // what was done, and whether it tested anything
 
-std::string render_campaign_html(const CampaignReport& report);
 std::string render_campaign_badge(const CampaignReport& report);  // SVG
 std::string render_campaign_markdown(const CampaignReport& report);
 // One testcase per cell, one per finding that no cell reports, and one per canary.
 std::string render_campaign_junit(const CampaignReport& report);
 // Workflow commands of GitHub Actions, at most 10 lines; empty for a clean campaign.
 std::string render_campaign_annotations(const CampaignReport& report);
-std::string render_campaign_terminal(const CampaignReport& report, bool utf8);
 
 }  // namespace faultline

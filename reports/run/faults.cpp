@@ -228,12 +228,6 @@ std::vector<FaultBand> fault_bands(const History& history) {
   return bands;
 }
 
-bool overlaps(const History& history, const FaultBand& band, OperationIndex operation) {
-  const EventIndex began = history.invoked(operation);
-  const EventIndex ended = history.completed(operation) == none ? began : history.completed(operation);
-  return ended >= band.from && began <= band.to;  // none is the largest index
-}
-
 std::string fault_phase(const History& history, const std::vector<FaultBand>& bands, OperationIndex operation) {
   if (operation == none || operation >= history.operation_count()) return {};
   const Value& node = history.operation_extra(operation, "node");

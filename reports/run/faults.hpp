@@ -79,10 +79,6 @@ class FaultyTimes {
 // In order of their start.
 std::vector<FaultBand> fault_bands(const History& history);
 
-// Whether an operation was under way while a band was on: the intervals share a moment. An open operation counts up to
-// its last event.
-bool overlaps(const History& history, const FaultBand& band, OperationIndex operation);
-
 // What was going on when an operation began: "1.2 s into partition n1 | n2 n3", "0.4 s after resume of n1", or empty.
 // Prefers faults that affect the operation's node.
 std::string fault_phase(const History& history, const std::vector<FaultBand>& bands, OperationIndex operation);

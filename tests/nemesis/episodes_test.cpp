@@ -7,6 +7,7 @@
 #include <set>
 
 #include "scripted_port.hpp"
+#include "tests/support/generators.hpp"
 
 namespace faultline {
 namespace {

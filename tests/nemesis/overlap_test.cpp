@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "scripted_port.hpp"
+#include "tests/support/generators.hpp"
 
 namespace faultline::overlap {
 namespace {

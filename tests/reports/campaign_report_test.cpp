@@ -10,6 +10,7 @@
 #include "history/base/phrases.hpp"
 #include "markup.hpp"
 #include "reports/campaign/campaign_lines.hpp"
+#include "reports/campaign/campaign_page.hpp"
 
 namespace faultline {
 namespace {
@@ -68,7 +69,7 @@ TEST(Samples, AMorningWithANewAKnownAFlakyAndAFixedFailure) {
   report.gone = {{"d2", "raft", "set", "lost-element", "2026-11-19 02:10:00 UTC", "", 9}};
   for (const char* utc : {"2026-11-18 02:10:00 UTC", "2026-11-19 02:10:00 UTC"})
     report.nights.push_back({.utc = utc, .verdict = "violated", .runs = 10, .valid = 8, .findings = 2});
-  const std::string page = render_campaign_html(report);
+  const std::string page = reports::render_campaign_page(report, {});
   EXPECT_EQ(markup::parse(page).error, "");
   if (const char* folder = std::getenv("FL_SAMPLES")) std::ofstream(std::string(folder) + "/campaign.html") << page;
 }
@@ -93,7 +94,7 @@ CampaignReport hunt_with(std::size_t unmatched, std::size_t matched) {
 }
 
 TEST(Samples, AHuntWithNewFindingsAndKnownIssues) {
-  const std::string page = render_campaign_html(hunt_with(1, 1));
+  const std::string page = reports::render_campaign_page(hunt_with(1, 1), {});
   EXPECT_EQ(markup::parse(page).error, "");
   if (const char* folder = std::getenv("FL_SAMPLES")) std::ofstream(std::string(folder) + "/hunt.html") << page;
 }
@@ -107,7 +108,7 @@ TEST(HuntTerminal, FitsOneScreenWithoutCuttingALineAndEndsWithTheVerdict) {
       std::vector<TestGoal>& goals = report.tested.emplace_back().goals;
       for (char letter = 'a'; letter <= 'z'; ++letter)
         goals.push_back({.area = TestGoal::Area::fault, .name = {letter}, .reason = std::string(90, letter)});
-      const std::string text = render_campaign_terminal(report, true);
+      const std::string text = reports::campaign_for_terminal(report, "hunts/raft/index.html", {.utf8 = true});
       EXPECT_LE(reports::rows_on_screen(text), 30U) << text;
       EXPECT_TRUE(text.ends_with(campaign_headline(report) + "\nreport: hunts/raft/index.html\n")) << text;
       EXPECT_EQ(has(text, "    faultline replay runs/1\n"), unmatched > 0) << text;
@@ -127,19 +128,19 @@ TEST(HuntTerminal, AFindingIsCalledNewOnlyAfterAnEarlierNightAndAKnownIssueNever
   EXPECT_EQ(campaign_headline(second_night), "✗ 3 findings, 2 new, 1 matching a known issue");
   EXPECT_EQ(campaign_headline(hunt_with(0, 2)), "✗ 2 findings, all matching known issues");
   EXPECT_EQ(campaign_exit_code(hunt_with(0, 2)), 1);
-  const std::string text = render_campaign_terminal(hunt_with(0, 1), true);
+  const std::string text = reports::campaign_for_terminal(hunt_with(0, 1), "index.html", {.utf8 = true});
   EXPECT_TRUE(has(text, "(etcd issue #0, fixed in 3.4.25, 3.5.8)\n")) << text;
 }
 
 TEST(HuntTerminal, AShortHuntSaysHowLittleItCovered) {
   CampaignReport report = hunt_with(0, 0);
   report.seconds = 70;
-  const std::string text = render_campaign_terminal(report, true);
+  const std::string text = reports::campaign_for_terminal(report, "index.html", {.utf8 = true});
   for (const char* words :
        {"✓ No finding in 70 s\n", "covers little", "1 of 1 situation: a node failed in an election"})
     EXPECT_TRUE(has(text, words)) << text;
   report.seconds = 3600;
-  EXPECT_FALSE(has(render_campaign_terminal(report, true), "covers little"));
+  EXPECT_FALSE(has(reports::campaign_for_terminal(report, "index.html", {.utf8 = true}), "covers little"));
 }
 
 TEST(CampaignTerminal, WhatIsNewComesFirstAndAKnownFindingGetsOneLineInEachFormat) {
@@ -151,8 +152,8 @@ TEST(CampaignTerminal, WhatIsNewComesFirstAndAKnownFindingGetsOneLineInEachForma
   report.findings[1].sentence = "Write 16 is gone.";
   report.findings[2].cause = "follower";
   const std::string summary = render_campaign_markdown(report);
-  for (const std::string& text : {render_campaign_terminal(report, true), summary.substr(0, summary.find("<details>")),
-                                  render_campaign_annotations(report)}) {
+  for (const std::string& text : {reports::campaign_for_terminal(report, "index.html", {.utf8 = true}),
+                                  summary.substr(0, summary.find("<details>")), render_campaign_annotations(report)}) {
     ASSERT_TRUE(has(text, "A read returned old data")) << text;
     EXPECT_LT(text.find("A follower served a stale read"), text.find("A read returned old data")) << text;
     EXPECT_EQ(has(text, "Known: An acknowledged write was lost"), !text.starts_with("::")) << text;
@@ -202,8 +203,9 @@ TEST(CampaignPage, OffersTheTableThatAcceptsAFailure) {
   crash.anomaly = "crashed";
   crash.shape = R"(panic: "a\b")";
   crash.is_of_nodes = true;
-  EXPECT_NE(render_campaign_html(report).find("[[known]]\ntarget = &quot;kv&quot;\nclass = &quot;crashed&quot;\n"
-                                              R"(signature = &quot;panic: \&quot;a\\b\&quot;&quot;)"),
+  EXPECT_NE(reports::render_campaign_page(report, {})
+                .find("[[known]]\ntarget = &quot;kv&quot;\nclass = &quot;crashed&quot;\n"
+                      R"(signature = &quot;panic: \&quot;a\\b\&quot;&quot;)"),
             std::string::npos);
 }
 
@@ -218,7 +220,7 @@ TEST(CampaignVerdict, AMissedPlantedBugIsRedAndAShardDoesNotJudgeIt) {
   report.canaries = {
       {.name = "local reads", .expected = "stale-read", .runs = 4, .done = 4, .found = 0, .otherwise = {}}};
   EXPECT_EQ(campaign_exit_code(report), 3);
-  EXPECT_NE(render_campaign_html(report).find("not found"), std::string::npos);
+  EXPECT_NE(reports::render_campaign_page(report, {}).find("not found"), std::string::npos);
   EXPECT_NE(render_campaign_junit(report).find("<error type=\"canary\""), std::string::npos);
   report.canaries[0].done = 0;
   EXPECT_EQ(campaign_exit_code(report), 3);
@@ -296,7 +298,7 @@ CampaignReport hostile_night() {
 
 TEST(CampaignFormats, HostileTextsBreakNoFormat) {
   const CampaignReport report = hostile_night();
-  const std::string html = render_campaign_html(report);
+  const std::string html = reports::render_campaign_page(report, {});
   EXPECT_EQ(html.find("<script"), html.rfind("<script")) << "its own alone";
   EXPECT_EQ(html.find("javascript:"), std::string::npos);
   EXPECT_EQ(html.find('\x1b'), std::string::npos);
@@ -311,7 +313,7 @@ TEST(CampaignFormats, HostileTextsBreakNoFormat) {
                 annotations.substr(at).starts_with("::warning title="));
   const std::string markdown = render_campaign_markdown(report);
   EXPECT_EQ(markdown.find('\x1b'), std::string::npos);
-  EXPECT_EQ(render_campaign_terminal(report, true).find('\x1b'), std::string::npos);
+  EXPECT_EQ(reports::campaign_for_terminal(report, "index.html", {.utf8 = true}).find('\x1b'), std::string::npos);
 }
 
 TEST(CampaignFormats, AHugeNightStaysWithinBounds) {
@@ -320,7 +322,7 @@ TEST(CampaignFormats, AHugeNightStaysWithinBounds) {
   report.cells.assign(3000, report.cells[0]);
   report.unknowns.assign(200, {"00001-raft", std::string(500, 'x'), 1});
   EXPECT_LE(render_campaign_markdown(report).size(), 61'000U);
-  EXPECT_LE(render_campaign_html(report).size(), 2'000'000U);
+  EXPECT_LE(reports::render_campaign_page(report, {}).size(), 2'000'000U);
   const std::string annotations = render_campaign_annotations(report);
   EXPECT_EQ(std::count(annotations.begin(), annotations.end(), '\n'), 10);
 }
@@ -331,7 +333,7 @@ TEST(CampaignFormats, ThePageSaysStateRateAndHowToRepeat) {
   report.findings[0].nights_seen = 2;
   report.findings[0].since = "2026-11-01 02:00:00 UTC";
   report.nights = {{.utc = "2026-11-01 02:00:00 UTC", .verdict = "violated"}};
-  const std::string html = render_campaign_html(report);
+  const std::string html = reports::render_campaign_page(report, {});
   for (const char* text :
        {"2 of 10 runs, 2 of 5 earlier campaigns", "faultline replay runs/1", "still failing since 2026-11-01", "Trend"})
     EXPECT_NE(html.find(text), std::string::npos) << text;

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "reports/campaign/campaign_lines.hpp"
+#include "reports/campaign/campaign_page.hpp"
 #include "samples.hpp"
 
 namespace faultline {
@@ -88,7 +89,7 @@ TEST(Properties, AHuntAddsUpTheEvidenceButNoRunMakesUpForAnothersDoubt) {
   EXPECT_EQ(campaign_exit_code(hunt), 0);
   for (const std::string& text :
        {reports::campaign_for_terminal(hunt, "", {.verbose = true}), render_campaign_markdown(hunt),
-        render_campaign_html(hunt), render_campaign_junit(hunt)})
+        reports::render_campaign_page(hunt, {}), render_campaign_junit(hunt)})
     EXPECT_NE(text.find("7 of 7 times"), std::string::npos) << text.substr(0, 40);
 
   Property doubtful = failover_met(1);

@@ -11,6 +11,7 @@
 #include "adapters/features/setup/reference/finding_classes.hpp"
 #include "adapters/features/suite/hunt/hunt_state.hpp"
 #include "adapters/features/suite/planning/blame.hpp"
+#include "reports/campaign/campaign_lines.hpp"
 #include "reports/campaign/campaign_words.hpp"
 #include "reports/finding_title.hpp"
 #include "reports/words.hpp"
@@ -149,7 +150,7 @@ TEST(Totals, AFaultThatAHuntHasInjectedIsNeitherUntestedNorUnseen) {
 TEST(Totals, ExcusedFailuresTakeOneLine) {
   Record record{.outcome = Outcome::valid};
   record.excused_causes = {"one", "two", "three"};
-  const std::string screen = render_campaign_terminal(report_of_hunt({record}), true);
+  const std::string screen = reports::campaign_for_terminal(report_of_hunt({record}), "index.html", {.utf8 = true});
   EXPECT_NE(screen.find("not a finding: 3 kinds"), std::string::npos);
   EXPECT_EQ(screen.find("not a finding"), screen.rfind("not a finding"));
 }

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "scripted_world.hpp"
+#include "tests/support/generators.hpp"
 
 namespace faultline {
 namespace {
@@ -92,7 +93,6 @@ TEST(Generator, SequenceMadeOnTheFlyEndsWithNothing) {
 TEST(Generator, EndlessSupplyOfNothingEndsWithTheTimeLimit) {
   const Generator nothing = sequence([](std::uint64_t) { return std::optional(Generator()); });
   EXPECT_EQ(invoked(time_limit(20ms, nothing)), "");
-  EXPECT_EQ(invoked(time_limit(20ms, filter([](const Event&) { return false; }, counting("a")))), "");
   EXPECT_EQ(
       invoked(time_limit(20ms, concurrent_keys(2, [](std::uint64_t i) { return Keyed{static_cast<int>(i), {}}; })), 4),
       "");
@@ -209,13 +209,12 @@ TEST(Generator, StaggerKeepsItsMeanRate) {
   EXPECT_GT(longest, 3ms);
 }
 
-TEST(Generator, MapChangesAndFilterLeavesOut) {
+TEST(Generator, MapChangesEachOperation) {
   const auto doubled = [](Event event) {
     event.value = event.value.as_integer() * 2;
     return event;
   };
-  const auto wanted = [](const Event& event) { return event.value.as_integer() % 3 == 0; };
-  EXPECT_EQ(invoked(limit(2, filter(wanted, map(doubled, counting("a"))))), "0 a 6\n10 a 12\n");
+  EXPECT_EQ(invoked(limit(2, map(doubled, counting("a")))), "0 a 2\n10 a 4\n");
 }
 
 TEST(Generator, ByRoleKeepsClientsAndNemesisApart) {

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "scripted_world.hpp"
+#include "tests/support/generators.hpp"
 
 namespace faultline {
 namespace {

@@ -8,6 +8,7 @@
 
 #include "golden.hpp"
 #include "scripted_world.hpp"
+#include "tests/support/generators.hpp"
 
 namespace faultline {
 namespace {
@@ -215,16 +216,6 @@ TEST(Workload, UnknownNamesAndOptionsOutOfRangeAreRefused) {
   EXPECT_FALSE(refused("register", {.rate = std::nan("")}).empty());
   EXPECT_FALSE(refused("register", {.read_fraction = 1.5}).empty());
   EXPECT_FALSE(refused("cas-register", {.value_count = 1}).empty());
-}
-
-TEST(Workload, RatesNeedTheirUnit) {
-  EXPECT_EQ(parse_rate("200/s").value(), 200);
-  EXPECT_EQ(parse_rate("0.5/s").value(), 0.5);
-  for (const std::string_view text : {"200", "200/m", "/s", "-1/s", "0/s", "1e9/s", "nan/s", "200 /s", ""}) {
-    const auto rate = parse_rate(text);
-    ASSERT_FALSE(rate.ok()) << text;
-    EXPECT_EQ(rate.error().remedy, "write operations per second, more than 0: \"200/s\"");
-  }
 }
 
 TEST(Workload, ARunToTheEndLooksLikeThis) {

@@ -16,16 +16,12 @@
 // generators never draw from one stream and leaving one out does not change the others. Which free worker performs an
 // operation is drawn from the context; the nemesis takes one only under on_nemesis().
 //
-// Instants are those of World::now(); time limits and sleeps begin when a generator is first asked. Not thread-safe:
+// Instants are those of World::now(); sleeps begin when a generator is first asked. Not thread-safe:
 // share a value between threads only if nobody asks it meanwhile.
 //
-// The vocabulary follows Jepsen's generators (jepsen.generator, 0.3). Example: ten keys, mixed reads and writes at
-// 500/s for 30 s, while the nemesis cuts the network every 5 s:
+// The vocabulary follows Jepsen's generators (jepsen.generator, 0.3). For example, this mixes reads and writes at 500/s:
 //   Rng rng = Rng(seed).fork("workload");
 //   Generator clients = stagger(rng.fork("pace"), 2ms, mix(rng.fork("mix"), {{1, reads}, {1, writes}}));
-//   Generator faults = cycle(sequence({sleep(5s), Invocation{"start-partition", cut}, sleep(5s),
-//                                      Invocation{"stop-partition", cut}}));
-//   run({.main = time_limit(30s, by_role(clients, faults))}, world, {.concurrency = 10});
 #pragma once
 
 #include <faultline/context.hpp>
@@ -108,13 +104,8 @@ struct Step {
 // One after the other, each once.
 Generator operations(std::vector<Invocation> invocations);
 
-// Whatever the function returns, for ever or until nullopt. The function must depend on its arguments alone.
-//   function(rng.fork("writes"), [](const Context&, Rng& r) { return Invocation{"write", r.between(0, 4)}; })
-using Draw = std::function<std::optional<Invocation>(const Context&, Rng&)>;
-Generator function(Rng rng, Draw draw);
-
-// A function with memory: it may change the state it is handed, a copy that goes to the successor. Keep the state
-// small.
+// Whatever the function returns, for ever or until nullopt. It must depend on its arguments alone, and may change the state
+// that it is handed, a copy that goes to the successor. Keep the state small.
 //   unfold<int>(rng, 0, [](int& n, const Context&, Rng&) { return Invocation{"write", ++n}; })      write 1, write 2, …
 template <class State>
 Generator unfold(Rng rng, State initial, std::function<std::optional<Invocation>(State&, const Context&, Rng&)> draw);
@@ -133,14 +124,6 @@ Generator synchronize(Generator generator);
 Generator phases(std::vector<Generator> generators);
 // phases of two: `first`, and then `second`.
 Generator then(Generator first, Generator second);
-// Starts again whenever it is exhausted: cycle(operations({a, b})) is a b a b …; with a count, that many rounds.
-Generator cycle(Generator generator);
-Generator cycle(std::uint64_t rounds, Generator generator);
-// Its first operation again and again: the generator does not advance. With a count, that many operations.
-Generator repeat(Generator generator);
-Generator repeat(std::uint64_t count, Generator generator);
-// Until one of its own operations completes `ok`.
-Generator until_ok(Generator generator);
 
 // --- choosing --------------------------------------------------------------------------------------------------------
 struct Weighted {
@@ -152,10 +135,7 @@ Generator mix(Rng rng, std::vector<Weighted> choices);
 // Whichever is ready first; a random one of several.
 Generator any(std::vector<Generator> generators);
 
-// --- how many, how fast ----------------------------------------------------------------------------------------------
-Generator limit(std::uint64_t count, Generator generator);
-// Until that long after it was first asked.
-Generator time_limit(Duration duration, Generator generator);
+// --- how fast --------------------------------------------------------------------------------------------------------
 // Random intervals, uniform in [0, 2 × mean), between all operations of the generator together. Makes up for a wait of
 // at most one mean interval, so that a stall is not followed by a burst. REQUIRES: mean >= 0.
 Generator stagger(Rng rng, Duration mean, Generator generator);
@@ -167,18 +147,13 @@ Generator in_bursts(Rng rng, Duration mean_silence, Generator generator);
 // --- which operations ------------------------------------------------------------------------------------------------
 // `change` may replace anything but process, type and time.
 Generator map(std::function<Event(Event)> change, Generator generator);
-// Leaves out the operations that are not wanted. After a thousand refusals in a row it lets a millisecond pass, so that
-// a predicate that refuses everything ends with the time limit instead of hanging.
-Generator filter(std::function<bool(const Event&)> wanted, Generator generator);
 
 // --- which workers ---------------------------------------------------------------------------------------------------
 // The generator sees only these workers and their events.
 Generator on_workers(WorkerSet workers, Generator generator);
 Generator on_clients(Generator generator);
 Generator on_nemesis(Generator generator);
-// any({on_clients(clients), on_nemesis(nemesis)}).
-Generator by_role(Generator clients, Generator nemesis);
-// Every client of the context has the generator to itself: each_worker(limit(2, g)) is two operations on each.
+// Every client of the context has the generator to itself.
 Generator each_worker(Generator generator);
 // The first `workers` clients for the first generator, the next for the second …; the other clients for the last.
 struct Reserved {

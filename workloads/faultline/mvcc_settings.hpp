@@ -71,7 +71,7 @@ struct AvoidableFinding {
 };
 std::span<const AvoidableFinding> avoidable_findings();
 
-// Like by_role(), but the clients also see the nemesis's events. `waits_for_recovery`: after a fault has ended, the
+// Joins the clients and the nemesis, so that the clients also see the nemesis's events. `waits_for_recovery`: after a fault has ended, the
 // next one waits until a write has succeeded, for 3 s at most.
 Generator with_nemesis_in_view(Generator clients, Generator nemesis, bool waits_for_recovery);
 

@@ -28,20 +28,6 @@ struct Availability {
   friend bool operator==(const Availability&, const Availability&) = default;
 };
 
-// A time limit that is four times as long if the machine was starved: if this thread lost a tenth of it by waking late.
-class Patience {
- public:
-  Patience(Instant start, Duration limit) : start_(start), limit_(limit) {}
-
-  void slept(Duration wanted, Duration actual);
-  [[nodiscard]] bool is_starved() const { return lost_ > limit_ / 10; }
-  [[nodiscard]] bool is_over(Instant now) const { return (now - start_) / (is_starved() ? 4 : 1) >= limit_; }
-
- private:
-  Instant start_;
-  Duration limit_, lost_{};
-};
-
 // Asks each node until a read and a write have succeeded through it.
 class ServiceProbe {
  public:

@@ -44,7 +44,7 @@ struct RecoveryPlan {
 };
 
 struct Plan {
-  Generator main;  // clients and nemesis; see by_role()
+  Generator main;  // clients and nemesis
   Generator heal;  // for the nemesis alone, e.g. Invocation{"heal-all"}; runs even after a stop
   // For the clients, after healing, from what was recorded so far; not after Stop::finish. Null: none.
   std::function<Generator(const History&)> final;

@@ -106,7 +106,4 @@ Result<WorkloadInfo> with_model(WorkloadInfo workload, std::string_view model);
 // Bad input: an unknown name (with its nearest match), options out of range.
 Result<Workload> make_workload(std::string_view name, const WorkloadOptions& options);
 
-// "200/s": operations per second. A bare number is an error that names the unit.
-Result<double> parse_rate(std::string_view text);
-
 }  // namespace faultline

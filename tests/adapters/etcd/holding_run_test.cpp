@@ -1,6 +1,7 @@
 // Locks and leases on three real nodes: valid when nothing is wrong; with both clocks of the leader a minute ahead a bare lock has two
 // holders, a fenced one does no harm, and a lease ends too early.
 #include "real_etcd.hpp"
+#include "tests/support/generators.hpp"
 
 #include <faultline/checker.hpp>
 #include <faultline/live/clock.hpp>

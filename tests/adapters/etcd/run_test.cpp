@@ -1,5 +1,6 @@
 // The whole of it, small: the register workload on three real nodes while the network is cut.
 #include "real_etcd.hpp"
+#include "tests/support/generators.hpp"
 
 #include <map>
 

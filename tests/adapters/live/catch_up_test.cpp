@@ -71,15 +71,6 @@ TEST(CatchUp, TheNodeThatAloneDiffersIsNamedEvenIfItLeads) {
   EXPECT_EQ(detail("c"), "");
 }
 
-TEST(Patience, AShortStarvationIsForgottenOnAQuietMachine) {
-  Patience patience(Instant(), seconds(30));
-  patience.slept({}, seconds(4));
-  EXPECT_FALSE(patience.is_over(Instant(seconds(31))));
-  for (int second = 0; second < 10; ++second) patience.slept(seconds(1), seconds(1));
-  EXPECT_FALSE(patience.is_starved());
-  EXPECT_TRUE(patience.is_over(Instant(seconds(31))));
-}
-
 // A poll in a wait whose limit is 10 s. All times are in seconds.
 struct TimedPoll {
   service::Poll shows = service::Poll::not_reached;

@@ -319,7 +319,7 @@ void kill_harness_at_random_moments(const std::string& network, std::uint64_t se
     const auto delay = std::chrono::milliseconds(rng.between(1, 1200));
     const Descriptor output(::open((folder / "victim.log").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644));
     auto victim = spawn({.words = {built_path("tests/adapters/live/live_victim"), run, (folder / "run").string(),
-                                     network, built_path("tests/adapters/live/live_gossip")},
+                                   network, built_path("tests/adapters/live/live_gossip")},
                          .output = output.get(),
                          .errors = output.get()});
     ASSERT_TRUE(victim.ok());

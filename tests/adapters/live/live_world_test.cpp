@@ -17,6 +17,7 @@
 #include <faultline/run.hpp>
 
 #include "support.hpp"
+#include "tests/support/generators.hpp"
 
 namespace faultline::live {
 namespace {

@@ -27,7 +27,8 @@ class Program final : public Channel, public std::enable_shared_from_this<Progra
   ~Program() override { end(); }
 
   asio::awaitable<Answer> ask(Question question, Deadline deadline) override {
-    if (auto started = child_.pid() == 0 ? start() : Result<void>(); !started) co_return broken(started.error().message);
+    if (auto started = child_.pid() == 0 ? start() : Result<void>(); !started)
+      co_return broken(started.error().message);
     // A pipe has room for hundreds of questions: if it is full, nobody reads them.
     const std::string line = line_of(++id_, question, site_.values.at("name"));
     if (::write(input_.get(), line.data(), line.size()) != std::ssize(line)) co_return ended();
@@ -109,7 +110,7 @@ class Program final : public Channel, public std::enable_shared_from_this<Progra
   Answer ended() {
     const ChildEnd status = end();
     return {.error = status.signal == 0 ? "the client exited with status " + std::to_string(status.exit_code)
-                                       : "the client ended"};
+                                        : "the client ended"};
   }
 
   Answer broken(std::string mistake) {

@@ -1,5 +1,7 @@
 // Nights that are too short for the whole suite, each compared with those before it.
 #include "adapters/features/suite/planning/order/nights.hpp"
+#include "reports/campaign/campaign_lines.hpp"
+#include "reports/campaign/campaign_page.hpp"
 
 #include <gtest/gtest.h>
 
@@ -156,8 +158,9 @@ TEST(Nights, AServerThatBeginsToRefuseACommandFailsTheNextNightWithItsErrorAtThe
     EXPECT_FALSE(nights.changes().newly_failing.empty());
     EXPECT_TRUE(campaign_headline(report).starts_with("✗ The server now refuses a step of "));
     for (const std::string& text :
-         {render_campaign_terminal(report, true).substr(0, 300), render_campaign_markdown(report).substr(0, 600),
-          render_campaign_html(report), render_campaign_junit(report), render_campaign_annotations(report)})
+         {reports::campaign_for_terminal(report, "index.html", {.utf8 = true}).substr(0, 300),
+          render_campaign_markdown(report).substr(0, 600), reports::render_campaign_page(report, {}),
+          render_campaign_junit(report), render_campaign_annotations(report)})
       EXPECT_NE(text.find("not today"), std::string::npos) << text.substr(0, 1000);
   }
 }
@@ -170,7 +173,8 @@ TEST(Nights, ARefusalIsNewOnceAndFailsEachNightUntilItIsFixed) {
   const std::string test = nights.changes().newly_failing.at(0);
   EXPECT_EQ(nights.play(), 1);
   EXPECT_EQ(std::ranges::count(nights.changes().newly_failing, test), 0);
-  EXPECT_NE(render_campaign_terminal(nights.report, true).find("Still refused: "), std::string::npos);
+  EXPECT_NE(reports::campaign_for_terminal(nights.report, "index.html", {.utf8 = true}).find("Still refused: "),
+            std::string::npos);
   nights.refuses = nothing;
   EXPECT_EQ(nights.play(), 0);
   EXPECT_EQ(std::ranges::count(nights.changes().fixed, test), 1);

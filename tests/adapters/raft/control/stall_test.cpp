@@ -14,6 +14,7 @@
 #include <faultline/workload.hpp>
 
 #include "adapters/raft/control/row.hpp"
+#include "tests/support/generators.hpp"
 #include "tests/support/paths.hpp"
 
 namespace faultline::raft {

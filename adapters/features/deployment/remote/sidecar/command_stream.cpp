@@ -47,7 +47,8 @@ Result<std::string> CommandStream::read_line(Duration limit) {
   constexpr std::size_t longest_line = 16 << 20;
   for (const Instant until = steady_now() + limit; received_.find('\n') == std::string::npos;) {
     if (received_.size() > longest_line) return failure("printed too long a line");
-    if (!is_ready_within(stream_, POLLIN, until - steady_now())) return failure("gave no reply within " + to_text(limit));
+    if (!is_ready_within(stream_, POLLIN, until - steady_now()))
+      return failure("gave no reply within " + to_text(limit));
     std::array<char, 1 << 14> chunk{};
     const auto size = ::recv(stream_.get(), chunk.data(), chunk.size(), MSG_DONTWAIT);
     if (size <= 0) return failure("has closed the connection");

@@ -17,8 +17,7 @@ namespace faultline::live::remote {
 class CommandStream {
  public:
   // With a `log`, both of its outputs are appended to that file instead.
-  static Result<CommandStream> start(const std::vector<std::string>& command,
-                                                     const std::filesystem::path& log = {});
+  static Result<CommandStream> start(const std::vector<std::string>& command, const std::filesystem::path& log = {});
 
   // The errors of these two quote its standard error.
   Result<void> send(std::string_view bytes, Duration limit);

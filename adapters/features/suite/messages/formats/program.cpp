@@ -67,7 +67,8 @@ class DecoderProcess {
     if (count > 0) checked_size(answer.append(chunk_.data(), count).size());
     if (count > 0 || (count < 0 && (errno == EAGAIN || errno == EINTR))) return;
     const ChildEnd end = child_.end();
-    unreadable(end.signal != 0 ? "it crashed or closed its output" : fmt::format("it exited with status {}", end.exit_code));
+    unreadable(end.signal != 0 ? "it crashed or closed its output"
+                               : fmt::format("it exited with status {}", end.exit_code));
   }
 
   Child child_;

@@ -52,7 +52,8 @@ TEST(DecoderProgram, OneThatStaysSilentForASecondIsNotAskedAgain) {
 TEST(DecoderProgram, OneThatDoesNotStartIsBadInput) {
   const auto opened = Formats::open({.program = {"./no-such-decoder"}});
   EXPECT_EQ(opened.error().kind, ErrorKind::bad_input);
-  EXPECT_TRUE(has(opened.error().message, "`./no-such-decoder` did not start: cannot start ./no-such-decoder: No such file"));
+  EXPECT_TRUE(
+      has(opened.error().message, "`./no-such-decoder` did not start: cannot start ./no-such-decoder: No such file"));
 }
 
 TEST(DecoderProgram, ItEndsWithItsFormatsEvenIfItIgnoresItsInput) {
