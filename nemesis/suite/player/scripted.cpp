@@ -221,6 +221,8 @@ void Player::read_each_node_as_leader() {
     notes_.push_back(test_result_note({TestResult::Reach::missed, reason + result.detail}));
   });
   expect_leader(options_.recovery_limit);
+  // Each election has cut a node off. If that one stays behind, the final reads would only call it stale.
+  script_.then([this] { await_marker(3); });
 }
 
 // The spare node leaves last, which keeps the majority large. If it leads, a founder that returns may not find it.

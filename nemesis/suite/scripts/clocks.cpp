@@ -137,7 +137,8 @@ Topic clock_tests() {
        .script = lease_after_step,
        .harms = {Harm::wrong_data},
        .relies_on = {"old-leader-read"},
-       .minor_variants = {"step-first"}},  // The next heartbeat renews the lease by the new time.
+       .minor_variants = {"step-first"},  // The next heartbeat renews the lease by the new time.
+       .special_case_of = "current-reads"},
       {.name = "slow-clock",
        .title = "Reads tolerate a slow clock, as far as promised",
        .failure = {"A deposed leader with a slow clock served a stale read", stale_reads()},

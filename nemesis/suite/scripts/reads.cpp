@@ -190,7 +190,8 @@ Topic read_tests() {
        .variants = {"transfer+rounds-6", "plain", "earlier-read", "pause", "pause+queued"},
        .script = old_replies,
        .harms = {Harm::wrong_data},
-       .relies_on = {"old-leader-read"}},
+       .relies_on = {"old-leader-read"},
+       .special_case_of = "current-reads"},
       {.name = "follower-read",
        .title = "A follower reads only what is current",
        .failure = {"A follower served a stale read", stale_reads()},
@@ -212,7 +213,8 @@ Topic read_tests() {
        .variants = {"plain", "transfer", "restart"},
        .script = lease,
        .harms = {Harm::wrong_data},
-       .relies_on = {"old-leader-read"}},
+       .relies_on = {"old-leader-read"},
+       .special_case_of = "current-reads"},
   };
   return {"Reads", tests};
 }

@@ -15,8 +15,8 @@ TestNames tests_of_storage(RaftRule rule, Interruption interruption) {
   if (rule == RaftRule::one_vote) return {"forgotten-vote"};
   if (interruption == Interruption::disk_error) return {"failed-write", "unwritten-change", "forgotten-vote"};
   if (rule == RaftRule::up_to_date_vote && interruption == Interruption::restart)
-    return {"restart", "shorter-log", "older-log", "synced-compaction", "synced-truncation", "late-snapshot"};
-  TestNames tests{"synced-write", "synced-compaction", "synced-truncation", "torn-write"};
+    return {"restart", "shorter-log", "older-log", "synced-compaction", "synced-truncation", "late-snapshot", "torn-write", "crash-point"};
+  TestNames tests{"synced-write", "synced-compaction", "synced-truncation", "torn-write", "crash-point"};
   if (rule == RaftRule::term_stays || rule == RaftRule::old_term_refused) tests = {"forgotten-vote", "old-leader"};
   if (rule == RaftRule::entries_stay && interruption == Interruption::restart) tests.emplace_back("late-snapshot");
   tests.insert(tests.begin(), interruption == Interruption::restart ? "restart" : "power-loss");
@@ -127,6 +127,17 @@ BrokenRule broken_rule_of(const std::vector<Sighted>& group) {
           .follows_restart = true};
 }
 
+bool follows_tear(const Sighted& one) { return one.first->test == "torn-write"; }
+bool follows_unfinished_change(const Sighted& one) { return follows_tear(one) || one.first->test == "crash-point"; }
+
+// A torn record and a kill between two file calls need different repairs.
+std::vector<std::vector<Sighted>> mistakes_in(std::vector<Sighted> group) {
+  if (!std::ranges::all_of(group, follows_unfinished_change)) return {group};
+  const auto kills = std::ranges::stable_partition(group, follows_tear);
+  if (kills.empty() || kills.size() == group.size()) return {group};
+  return {{group.begin(), kills.begin()}, {kills.begin(), kills.end()}};
+}
+
 // The sighting of the rule in the run that fails this case; null if the case has not failed, or not by that rule.
 const RuleSighting* failure_by(const BrokenRule& rule, const SuiteCase& one) {
   if (one.blame != Blame::own) return nullptr;
@@ -174,14 +185,13 @@ std::vector<BrokenRule> broken_rules_in(const SuiteCases& cases) {
     if (groups.contains(symptom) && groups.contains(cause))
       std::ranges::copy(groups.extract(symptom).mapped(), std::back_inserter(groups.at(cause)));
   };
-  const auto follows_tear = [](const Sighted& one) { return one.first->test == "torn-write"; };
-  // A wrong comparison also shows across restarts. What a restart loses is also lost with the power, unless it lay
-  // behind a torn record.
+  // A wrong comparison also shows across restarts. What a restart loses is also lost with the power, unless the node
+  // was stopped in the middle of a change to its files.
   for (const RaftRuleInfo& info : raft_rules()) {
     const Key restarts(info.rule, Interruption::restart);
-    const bool needs_tear = groups.contains(restarts) && std::ranges::all_of(groups.at(restarts), follows_tear);
+    const bool is_special = groups.contains(restarts) && std::ranges::all_of(groups.at(restarts), follows_unfinished_change);
     for (const Interruption worse : {Interruption::power_loss, Interruption::disk_error}) {
-      if (!needs_tear) merge({info.rule, worse}, restarts);
+      if (!is_special) merge({info.rule, worse}, restarts);
     }
     if (info.rule == RaftRule::entries_stay) continue;  // A node may lose entries in several ways.
     for (const Interruption any : {Interruption::restart, Interruption::power_loss, Interruption::disk_error})
@@ -196,8 +206,9 @@ std::vector<BrokenRule> broken_rules_in(const SuiteCases& cases) {
   if (groups.contains(votes) && std::ranges::all_of(groups.at(votes), follows_late_message))
     merge(votes, {RaftRule::entries_stay, Interruption::nothing});
   std::vector<BrokenRule> rules;
-  rules.reserve(groups.size());
-  for (const auto& [key, group] : groups) rules.push_back(with_failing_test(broken_rule_of(group), cases));
+  for (const auto& [key, group] : groups) {
+    for (const std::vector<Sighted>& mistake : mistakes_in(group)) rules.push_back(with_failing_test(broken_rule_of(mistake), cases));
+  }
   return rules;
 }
 

@@ -40,6 +40,17 @@ std::string_view test_in_doubt(const Incident& incident) {
   return incident.harm == suite::Harm::stall ? "any-majority" : "";
 }
 
+// A follower that cannot get past a snapshot stays behind in any story that writes enough.
+bool shares_lag_with_snapshots(const SuiteCase& one, const SuiteCases& cases) {
+  const suite::Test& test = *suite::find_test(one.test).value();
+  if (one.blame == Blame::cleared || test.proves == suite::Basic::snapshots || test.has_telling_control) return false;
+  const Incident& incident = one.main_incident();
+  return incident.harm == suite::Harm::lag && std::ranges::any_of(cases, [&](const SuiteCase& other) {
+           return other.blame == Blame::own && suite::find_test(other.test).value()->proves == suite::Basic::snapshots &&
+                  other.main_incident().finding == incident.finding && (incident.is_known || !other.main_incident().is_known);
+         });
+}
+
 void add_incidents(FoundProblem& problem, const SuiteCase& one) {
   for (const Incident& incident : one.incidents) {
     if (is_beside_story(incident) || !may_cover(problem, incident)) continue;
@@ -90,16 +101,17 @@ Problems::Problems(const SuiteCases& cases) : cases_(cases), rules_(broken_rules
              (victim.main_incident().is_known || !one.main_incident().is_known);
     });
   };
-  std::vector<const SuiteCase*> explained_later, of_other_kinds;
+  std::vector<const SuiteCase*> left_behind, explained_later, of_other_kinds;
   for (const suite::Test* test : suite::tests_in_order()) {
     for (const BrokenRule& rule : rules_) {
       if (rule.test == test->name && has_test(rule)) add_broken_rule(rule, test, cases);
     }
     for (const SuiteCase& one : cases) {
       if (one.test != test->name || (!one.lack.empty() && one.blame == Blame::cleared)) continue;
-      if (const FoundProblem* premise = failed_premise(*test, one)) {
-        block(one, *premise);
-        with_failed_premise_.insert(&one);
+      if (shares_lag_with_snapshots(one, cases)) {
+        left_behind.push_back(&one);
+      } else if (const FoundProblem* premise = failed_premise(*test, one)) {
+        block_for_good(one, *premise);
       } else if (has_failed(better_explanation(one), one)) {
         explained_later.push_back(&one);
       } else if (one.blame == Blame::own && !one.fits_rule(one.main_incident())) {
@@ -108,6 +120,9 @@ Problems::Problems(const SuiteCases& cases) : cases_(cases), rules_(broken_rules
         add_failure(*test, one);
       }
     }
+  }
+  if (const FoundProblem* snapshots = failure_of(suite::Basic::snapshots)) {
+    for (const SuiteCase* one : left_behind) block_for_good(*one, *snapshots);
   }
   block_by_later_tests(explained_later);
   add_failures_of_other_kinds(of_other_kinds);
@@ -143,6 +158,11 @@ const FoundProblem* Problems::failure_of(suite::Basic basic) const {
 
 void Problems::block(const SuiteCase& one, const FoundProblem& problem) {
   blockers_.emplace(&one, static_cast<std::size_t>(&problem - problems_.data()));
+}
+
+void Problems::block_for_good(const SuiteCase& one, const FoundProblem& problem) {
+  block(one, problem);
+  with_failed_premise_.insert(&one);
 }
 
 const FoundProblem* Problems::failed_basic(const SuiteCase& one) const {
@@ -199,8 +219,7 @@ void Problems::block_by_later_tests(const std::vector<const SuiteCase*>& cases) 
       add_failure(*suite::find_test(one->test).value(), *one);
       continue;
     }
-    block(*one, *problem);
-    with_failed_premise_.insert(one);
+    block_for_good(*one, *problem);
   }
 }
 
@@ -213,8 +232,7 @@ void Problems::add_failures_of_other_kinds(const std::vector<const SuiteCase*>& 
       add_failure(*test, *one);
       continue;
     }
-    block(*one, *same);
-    with_failed_premise_.insert(one);
+    block_for_good(*one, *same);
   }
 }
 
@@ -252,8 +270,7 @@ void Problems::add_broken_rule(const BrokenRule& rule, const suite::Test* test, 
   for (const SuiteCase& one : cases) {
     if (rule.tests.contains(one.test) && one.passes > 0) block(one, problem);
     if (!rule.damages_every_cluster || suite::is_basic(one.test) || !one.lack.empty() || incident.is_known) continue;
-    block(one, problem);
-    with_failed_premise_.insert(&one);
+    block_for_good(one, problem);
   }
 }
 

@@ -49,6 +49,8 @@ class Problems {
   void add_failures_of_other_kinds(const std::vector<const SuiteCase*>& cases);
   void add_unexplained(const SuiteCase& one);
   void block(const SuiteCase& one, const FoundProblem& problem);
+  // The case then gets no further run.
+  void block_for_good(const SuiteCase& one, const FoundProblem& problem);
 
   const SuiteCases& cases_;
   const std::vector<BrokenRule> rules_;

@@ -30,9 +30,15 @@ bool fails_by(const FoundProblem& problem, const SuiteCase& one) {
          one.blame != Blame::cleared && one.main_incident().circumstance == Incident::Circumstance::fitting;
 }
 
+// Such a variant cannot be played to its end on this system, like those that are spared because they send a snapshot.
+bool stalls_at_its_snapshot(const SuiteCase& one, const FoundProblem& problem) {
+  return one.needs.snapshot && one.main_incident().harm == suite::Harm::lag && problem.test != nullptr &&
+         problem.test->proves == suite::Basic::snapshots && problem.incident->finding == one.main_incident().finding;
+}
+
 reports::SuiteVariant result_of_case(const SuiteCase& one, const Problems& problems) {
   if (const FoundProblem* blocker = problems.blocker_of(one); blocker != nullptr && problem_id(*blocker) != one.test) {
-    const bool has_met_harm = one.blame != Blame::cleared || blocker->test == nullptr;
+    const bool has_met_harm = (one.blame != Blame::cleared && !stalls_at_its_snapshot(one, *blocker)) || blocker->test == nullptr;
     SuiteState state = has_met_harm ? SuiteState::harmed : SuiteState::blocked;
     if (fails_by(*blocker, one)) state = blocker->incident->is_known ? SuiteState::known : SuiteState::failed;
     return {.name = one.variant,

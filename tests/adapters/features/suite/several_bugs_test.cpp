@@ -1,0 +1,67 @@
+// A system with several bugs gets one problem for each, and each test waits for the right one.
+#include "fake_suite.hpp"
+
+namespace faultline::campaign {
+namespace {
+
+using fakes::Behaviour;
+using fakes::FakeSuite;
+using reports::SuiteState;
+
+void add_lost_entry(SuiteCases& cases, const std::string& test, RuleViolation::Interruption interruption) {
+  SuiteCase& one = *std::ranges::find(cases, test, &SuiteCase::test);
+  const RuleViolation violation{.rule = "entries-stay", .interruption = interruption};
+  one.rule_sightings.push_back({.violation = std::make_shared<const RuleViolation>(violation),
+                                .incident = {.finding = signature_of(violation)},
+                                .is_after_decisive_step = true});
+}
+
+std::set<std::string> problem_ids(const SuiteCases& cases) {
+  std::set<std::string> ids;
+  for (const reports::SuiteProblem& problem : suite_results(cases, "suite").problems) ids.insert(problem.id);
+  return ids;
+}
+
+TEST(SeveralBugs, AMissingSyncATornRecordAndAKillBetweenFileCallsAreThreeProblems) {
+  using enum RuleViolation::Interruption;
+  SuiteCases cases = enumerate_cases(choose_variants({}).value(), {});
+  add_lost_entry(cases, "power-loss", power_loss);
+  add_lost_entry(cases, "synced-write", power_loss);
+  add_lost_entry(cases, "crash-point", restart);
+  EXPECT_EQ(problem_ids(cases), (std::set<std::string>{"power-loss", "crash-point"}));
+  add_lost_entry(cases, "torn-write", restart);
+  EXPECT_EQ(problem_ids(cases), (std::set<std::string>{"power-loss", "crash-point", "torn-write"}));
+  add_lost_entry(cases, "restart", restart);
+  EXPECT_EQ(problem_ids(cases), std::set<std::string>{"restart"});
+}
+
+TEST(SeveralBugs, AFollowerThatStaysBehindInAnyStoryIsLaidToTheSnapshots) {
+  FakeSuite fake{.detector = "diverged", .signature = std::string(lag_signature)};
+  const auto system = [](const ComposedEpisode& episode) {
+    const bool writes_much = episode.test == "partitions" || episode.variant.starts_with("backlog-80");
+    if (writes_much || (episode.test == "clock-restart" && episode.variant.starts_with("snapshot")))
+      return Behaviour::fails;
+    return fakes::without(suite::Basic::snapshots)(episode);
+  };
+  EXPECT_EQ(fake.play(system), 1);
+  EXPECT_EQ(fake.problems(), "snapshot-install");
+  for (const char* test : {"figure-8", "partitions"}) {
+    EXPECT_EQ(fake.test(test).state(), SuiteState::blocked) << test;
+    EXPECT_EQ(fake.test(test).leading_variant().blocked_by, "snapshot-install") << test;
+  }
+  // Only the variant that is about a snapshot is lost.
+  EXPECT_EQ(fake.test("clock-restart").state(), SuiteState::passed);
+  EXPECT_FALSE(fake.test("clock-restart").is_complete());
+}
+
+TEST(SeveralBugs, LocalReadsFailEachTestOfReadsThatGetsAStaleOneWithOneProblem) {
+  FakeSuite fake{.detector = "stale-read"};
+  EXPECT_EQ(fake.play(fakes::without(suite::Basic::reads)), 1);
+  EXPECT_EQ(fake.problems(), "current-reads");
+  for (const char* test : {"old-leader-read", "old-replies", "lease", "clock-lease"})
+    EXPECT_EQ(fake.test(test).state(), SuiteState::failed) << test;
+  EXPECT_EQ(fake.test("figure-8").state(), SuiteState::passed);
+}
+
+}  // namespace
+}  // namespace faultline::campaign
