@@ -61,19 +61,23 @@ std::optional<std::string> from_base64(std::string_view text) {
   }
   if (text.size() % 4 == 1 || (padding != 0 && (text.size() + padding) % 4 != 0)) return std::nullopt;
   std::string bytes(text.size() * 3 / 4, '\0');
-  std::size_t at = 0;
-  std::uint32_t bits = 0;
-  int held = 0;
-  for (const char c : text) {
-    const int six = sextets[static_cast<unsigned char>(c)];
-    if (six < 0) return std::nullopt;
-    bits = bits << 6 | static_cast<std::uint32_t>(six);
-    held += 6;
-    if (held >= 8) {
-      held -= 8;
-      bytes[at++] = static_cast<char>(bits >> held & 0xff);
-    }
+  char* to = bytes.data();
+  // The -1 of a character that is no base64 makes all the bits of its group negative.
+  const auto six = [text](std::size_t i) -> std::int32_t { return sextets[static_cast<unsigned char>(text[i])]; };
+  std::size_t i = 0;
+  for (; i + 4 <= text.size(); i += 4) {
+    const std::int32_t bits = six(i) << 18 | six(i + 1) << 12 | six(i + 2) << 6 | six(i + 3);
+    if (bits < 0) return std::nullopt;
+    *to++ = static_cast<char>(bits >> 16);
+    *to++ = static_cast<char>(bits >> 8);
+    *to++ = static_cast<char>(bits);
   }
+  const std::size_t left = text.size() - i;
+  if (left == 0) return bytes;
+  const std::int32_t bits = six(i) << 18 | six(i + 1) << 12 | (left == 3 ? six(i + 2) << 6 : 0);
+  if (bits < 0) return std::nullopt;
+  *to++ = static_cast<char>(bits >> 16);
+  if (left == 3) *to = static_cast<char>(bits >> 8);
   return bytes;
 }
 

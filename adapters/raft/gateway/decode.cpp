@@ -3,8 +3,10 @@
 
 #include "fields.hpp"
 #include "history/base/parse_number.hpp"
-#include "json.hpp"
 #include "messages.hpp"
+
+#include <boost/json/monotonic_resource.hpp>
+#include <boost/json/parser.hpp>
 
 #include <algorithm>
 #include <array>
@@ -17,6 +19,7 @@ constexpr int code_unknown = 2;
 constexpr int code_invalid = 3;
 constexpr int code_exhausted = 8;
 constexpr std::size_t message_bytes_max = std::size_t{2} << 20U;  // of a gRPC message
+constexpr std::size_t depth_max = 512;  // A transaction that is not refused anyway has fewer levels.
 
 struct Route {
   std::string_view path;
@@ -120,15 +123,15 @@ kv::LeaseId read_lease_id(Fields& fields, std::string_view name) {
   return kv::LeaseId{id};
 }
 
-Content read_txn_content(Reader& reader, const HttpRequest& request) {
-  ReadTxnMessage message = read_txn_message(reader, 0);
+Content read_txn_content(Reader& reader, const Json& body, const HttpRequest& request) {
+  ReadTxnMessage message = read_txn_message(reader, body);
   if (message.refused) return plain_error_reply(*message.refused);
   if (message.only_reads) return ReadTxn{std::move(message.txn), message.serializable};
   return to_write(request, std::move(message.txn));
 }
 
-Content read_lease_call(Call call, Reader& reader, const HttpRequest& request) {
-  Fields fields(reader, 0);
+Content read_lease_call(Call call, Reader& reader, const Json& body, const HttpRequest& request) {
+  Fields fields(reader, body);
   if (call == Call::lease_revoke) return to_write(request, kv::LeaseRevoke{read_lease_id(fields, "ID")});
   if (call == Call::lease_grant) {
     kv::LeaseGrant grant;
@@ -141,8 +144,8 @@ Content read_lease_call(Call call, Reader& reader, const HttpRequest& request) {
   return question;
 }
 
-Content read_lock_call(Call call, Reader& reader, const HttpRequest& request) {
-  Fields fields(reader, 0);
+Content read_lock_call(Call call, Reader& reader, const Json& body, const HttpRequest& request) {
+  Fields fields(reader, body);
   if (call == Call::unlock) {
     kv::DeleteRange unlock;
     fields.bytes("key", unlock.key);
@@ -154,18 +157,18 @@ Content read_lock_call(Call call, Reader& reader, const HttpRequest& request) {
   return lock;
 }
 
-// The message on the tape. REQUIRES: the call takes one message and is answered by one.
-Content read_message(Call call, Reader& reader, const HttpRequest& request) {
-  Fields fields(reader, 0);
+// REQUIRES: the call takes one message and is answered by one.
+Content read_message(Call call, Reader& reader, const Json& body, const HttpRequest& request) {
+  Fields fields(reader, body);
   switch (call) {
     case Call::put: {
-      kv::Put put = read_put(reader, 0);
+      kv::Put put = read_put(reader, body);
       if (!reader.failed() && message_bytes(put) > message_bytes_max) return too_long(message_bytes(put));
       return to_write(request, std::move(put));
     }
-    case Call::range: return read_range(reader, 0);
-    case Call::delete_range: return to_write(request, read_delete_range(reader, 0));
-    case Call::txn: return read_txn_content(reader, request);
+    case Call::range: return read_range(reader, body);
+    case Call::delete_range: return to_write(request, read_delete_range(reader, body));
+    case Call::txn: return read_txn_content(reader, body, request);
     case Call::compaction: {
       kv::Compaction compaction;
       bool physical = false;  // waits until the space is free; here it is as soon as nobody can see it
@@ -175,9 +178,9 @@ Content read_message(Call call, Reader& reader, const HttpRequest& request) {
     }
     case Call::lease_grant:
     case Call::lease_revoke:
-    case Call::lease_time_to_live: return read_lease_call(call, reader, request);
+    case Call::lease_time_to_live: return read_lease_call(call, reader, body, request);
     case Call::lock:
-    case Call::unlock: return read_lock_call(call, reader, request);
+    case Call::unlock: return read_lock_call(call, reader, body, request);
     case Call::session_open: return Write{{std::nullopt, kv::SessionOpen{}}};
     case Call::transfer_leadership: {
       Transfer transfer;
@@ -191,51 +194,54 @@ Content read_message(Call call, Reader& reader, const HttpRequest& request) {
 }  // namespace
 
 struct Decoder::Scratch {
-  Tape tape;
+  std::array<unsigned char, 8192> buffer;  // holds the JSON of an ordinary request
+  std::optional<boost::json::monotonic_resource> memory;
+  boost::json::parser parser{{}, {.max_depth = depth_max}};
 
+  static bool is_blank(std::string_view text) { return text.find_first_not_of(" \t\r\n") == std::string_view::npos; }
+
+  // Takes the first value off the text. It is valid until the next call, and null after an error.
+  Json take_value(std::string_view& text, Reader& reader) {
+    parser.reset();
+    // After release(), Boost 1.81 would go on doubling the size of its blocks.
+    parser.reset(&memory.emplace(buffer.data(), buffer.size()));
+    boost::json::error_code error;
+    text.remove_prefix(parser.write_some(text.data(), text.size(), error));
+    if (!error) return parser.release();
+    reader.fail("the body", "JSON (" + error.message() + ")");
+    return {};
+  }
+
+  // As in etcd, an empty body is an empty message, and the text after the first value is ignored.
   Content one_message(Call call, const HttpRequest& request) {
-    static constexpr std::string_view empty = "{}";
-    using End = Tape::Scanned::End;
-    Tape::Scanned scanned = tape.scan(request.body, 0);
-    if (scanned.end == End::error) return unreadable(std::move(scanned.error));
-    if (scanned.end == End::nothing) tape.scan(empty, 0);
-    Reader reader(tape);
-    Content content = read_message(call, reader, request);
+    Reader reader;
+    std::string_view text = request.body;
+    const Json body = is_blank(text) ? Json() : take_value(text, reader);
+    Content content = read_message(call, reader, body, request);
     if (reader.failed()) return unreadable(reader.error());
     return content;
   }
 
   // The messages of a stream's body. One that cannot be read ends them; if it is the first, it is the answer.
   template <class Stream, class Message, class Read>
-  Content messages(std::string_view body, Read read) {
-    using End = Tape::Scanned::End;
+  Content messages(std::string_view text, Read read) {
     std::vector<Message> out;
-    std::size_t at = 0;
-    for (bool first = true; out.size() < stream_requests_max; first = false) {
-      Tape::Scanned scanned = tape.scan(body, at);
-      if (scanned.end == End::nothing) break;
-      Reader reader(tape);
-      std::optional<Message> message;
-      if (scanned.end == End::error) {
-        reader.fail(std::move(scanned.error));
-      } else {
-        message = read(reader);
-      }
+    for (bool first = true; out.size() < stream_requests_max && !is_blank(text); first = false) {
+      Reader reader;
+      std::optional<Message> message = read(reader, take_value(text, reader));
       if (reader.failed()) {
         if (first) return unreadable(reader.error(), code_unknown);
         break;
       }
       if (message) out.push_back(std::move(*message));
-      at = scanned.stop;
     }
     return Stream{std::move(out)};
   }
 
-  Content stream(Call call, std::string_view body) {
-    if (call == Call::watch)
-      return messages<Watches, WatchRequest>(body, [](Reader& reader) { return read_watch_request(reader, 0); });
-    return messages<Keepalives, kv::LeaseId>(body, [](Reader& reader) {
-      Fields fields(reader, 0);
+  Content stream(Call call, std::string_view text) {
+    if (call == Call::watch) return messages<Watches, WatchRequest>(text, read_watch_request);
+    return messages<Keepalives, kv::LeaseId>(text, [](Reader& reader, const Json& message) {
+      Fields fields(reader, message);
       return std::optional(read_lease_id(fields, "ID"));
     });
   }

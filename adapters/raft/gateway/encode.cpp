@@ -4,6 +4,8 @@
 #include "messages_out.hpp"
 #include "writer.hpp"
 
+#include <boost/json/serialize.hpp>
+
 #include <algorithm>
 #include <array>
 #include <type_traits>
@@ -13,26 +15,6 @@ namespace {
 
 constexpr std::size_t header_bytes = 128;     // about
 constexpr std::size_t key_value_bytes = 160;  // beside key and value, about
-
-// How many bytes at `text[at]` are one character of UTF-8 (RFC 3629: shortest form, no surrogates); 0 if they are none.
-std::size_t character_bytes(std::string_view text, std::size_t at) {
-  const auto byte = [&](std::size_t i) { return static_cast<unsigned char>(i < text.size() ? text[i] : 0); };
-  const unsigned char lead = byte(at);
-  if (lead < 0x80) return 1;
-  const auto follows = [&](std::size_t i) { return (byte(at + i) & 0xc0) == 0x80; };
-  if (lead >= 0xc2 && lead < 0xe0) return follows(1) ? 2 : 0;
-  if (lead >= 0xe0 && lead < 0xf0) {
-    const bool overlong = lead == 0xe0 && byte(at + 1) < 0xa0;
-    const bool surrogate = lead == 0xed && byte(at + 1) >= 0xa0;
-    return follows(1) && follows(2) && !overlong && !surrogate ? 3 : 0;
-  }
-  if (lead >= 0xf0 && lead < 0xf5) {
-    const bool overlong = lead == 0xf0 && byte(at + 1) < 0x90;
-    const bool beyond = lead == 0xf4 && byte(at + 1) >= 0x90;
-    return follows(1) && follows(2) && follows(3) && !overlong && !beyond ? 4 : 0;
-  }
-  return 0;
-}
 
 template <class Id>
 std::int64_t number(Id id) {
@@ -124,26 +106,7 @@ HttpError http_error(int grpc_code) {
 }  // namespace
 
 void append_json_string(std::string& out, std::string_view text) {
-  constexpr std::string_view hex = "0123456789abcdef";
-  out += '"';
-  for (std::size_t at = 0; at < text.size();) {
-    const auto c = static_cast<unsigned char>(text[at]);
-    const std::size_t bytes = character_bytes(text, at);
-    if (bytes == 0) {
-      out += "\\ufffd";
-    } else if (c == '"' || c == '\\') {
-      out += '\\';
-      out += text[at];
-    } else if (c < 0x20) {
-      out += "\\u00";
-      out += hex[c >> 4];
-      out += hex[c & 15];
-    } else {
-      out += text.substr(at, bytes);
-    }
-    at += bytes == 0 ? 1 : bytes;
-  }
-  out += '"';
+  out += boost::json::serialize(boost::json::string_view(text));
 }
 
 void append_header(Object& object, const Header& header, kv::Revision revision) {

@@ -1,7 +1,7 @@
 // Writes JSON objects field by field, leaving out what is zero. Pure. Grows one string; nothing else allocates.
 #pragma once
 
-#include "base64.hpp"
+#include "history/base/base64.hpp"
 
 #include <charconv>
 #include <cstdint>
@@ -10,7 +10,7 @@
 
 namespace faultline::raft::gateway {
 
-// A JSON string: quotes and control characters escaped, bytes that are no UTF-8 replaced.
+// A JSON string: quotes and control characters escaped. REQUIRES: the text is UTF-8.
 void append_json_string(std::string& out, std::string_view text);
 
 inline void append_json_bytes(std::string& out, std::string_view bytes) {

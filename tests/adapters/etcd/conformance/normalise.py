@@ -15,6 +15,8 @@ COUNTERS = ('raftIndex', 'raftAppliedIndex', 'dbSize', 'dbSizeInUse')
 ID_LEAST = 10 ** 12  # picked by a server; scripts pick smaller ones
 WAIT = 7             # seconds after which a cluster without a quorum answers
 WAIT_SLACK = 1.4
+GO_CANNOT_READ = re.compile(r'"(invalid (character|target)|unexpected (EOF|end of JSON)|json: cannot|illegal base64|unknown value)(\\.|[^"\\])*"')
+RAFTD_CANNOT_READ = re.compile(r'"raftd: cannot read the request: [^"]*"')
 
 
 class Names:
@@ -66,7 +68,12 @@ def equal(left, right):
     """Whether two replies say the same: JSON by value, everything else by text."""
     if len(left) != len(right):
         return False
-    return all(_parsed(a) == _parsed(b) for a, b in zip(left, right))
+    return all(_parsed(a) == _parsed(b) or _refuse_alike(a, b) for a, b in zip(left, right))
+
+
+def _refuse_alike(of_etcd, of_raftd):
+    """raftd has its own words for a request that it cannot read. All else in the reply must be etcd's."""
+    return GO_CANNOT_READ.sub('""', of_etcd) == RAFTD_CANNOT_READ.sub('""', of_raftd)
 
 
 def _parsed(line):

@@ -1,13 +1,12 @@
 // Requests: what they become, and what hostile ones do not do.
 #include "one_member.hpp"
 
-#include "base64.hpp"
-
 #include <faultline/raft/kv/codec.hpp>
 #include <faultline/rng.hpp>
 
 #include <gtest/gtest.h>
 
+#include "history/base/base64.hpp"
 #include "tests/support/cases.hpp"
 
 namespace faultline::raft::gateway {
@@ -164,9 +163,36 @@ TEST(Decode, EveryPrefixOfAValidBodyIsRefusedAndNotHalfUnderstood) {
       {"/v3/lease/grant", R"({"TTL":60,"ID":"7"})"}};
   for (const auto& [path, body] : bodies) {
     for (std::size_t length = 1; length < body.size(); ++length) {
-      EXPECT_NE(refusal({"POST", path, body.substr(0, length), {}, {}}).body.find("unexpected EOF"), std::string::npos);
+      EXPECT_NE(refusal({"POST", path, body.substr(0, length), {}, {}}).body.find("the body must be JSON"),
+                std::string::npos);
     }
   }
+}
+
+TEST(Decode, ARefusalNamesTheFieldAndItsForm) {
+  const std::pair<std::string_view, std::string_view> refusals[] = {
+      {R"({"key":"azE"})", "key must be base64, with padding"},
+      {R"({"limit":"x"})", "limit must be an integer of 64 bits"},
+      {R"({"keysOnly":1})", "keys_only must be true or false"},
+      {R"({"sort_order":"UP"})", "sort_order must be the name or number of one of its values, such as NONE"},
+      {"[]", "a message must be an object"},
+      {"{\"x\":\"\xff\"}", "the body must be JSON"}};
+  for (const auto& [body, message] : refusals)
+    EXPECT_NE(refusal({"POST", "/v3/kv/range", body, {}, {}}).body.find(message), std::string::npos) << body;
+}
+
+TEST(Decode, LineEndsInBase64AreSkippedWhereverTheyAre) {
+  for (std::size_t at = 0; at <= 8; ++at) {
+    const std::string text = std::string("Zm9vYg==").insert(at, "\\r\\n");
+    EXPECT_EQ(command_of<kv::Put>("/v3/kv/put", R"({"key":")" + text + "\"}").key, "foob") << at;
+  }
+}
+
+TEST(Decode, OneDecoderReadsAnyNumberOfLargeRequests) {
+  const std::string body = R"({"key":")" + base64(std::string(12'000, 'k')) + "\"}";
+  Decoder decoder;
+  for (int i = 0; i < 200; ++i)
+    ASSERT_TRUE(std::holds_alternative<Read>(decoder.decode({"POST", "/v3/kv/range", body, {}, {}}).content)) << i;
 }
 
 TEST(Decode, LargeValuesAndDeepNestingPassOrAreRefused) {

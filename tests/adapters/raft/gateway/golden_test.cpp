@@ -76,6 +76,10 @@ bool stands_for(const std::string& golden, const std::string& found, kv::Revisio
   if (golden.size() > 1 && golden[0] == 'r' && (golden[1] == '+' || golden[1] == '-')) {
     return found == std::to_string(base + std::stoll(golden.substr(1)));
   }
+  // raftd has its own words for a request that it cannot read.
+  static const std::regex of_go(
+      "^(invalid (character|target)|unexpected (EOF|end of JSON)|json: cannot|illegal base64|unknown value)");
+  if (found.starts_with("raftd: cannot read the request: ")) return std::regex_search(golden, of_go);
   if (golden == "T") return found == "2";
   if (golden == "C") return key == "cluster_id" && found == "1001";
   if (golden.starts_with("leader") || golden.starts_with("follower")) return found == "22";

@@ -1,20 +1,20 @@
 // Base64 against the dumbest decoder there is.
-#include "base64.hpp"
+#include "history/base/base64.hpp"
 
 #include <faultline/rng.hpp>
 
 #include <gtest/gtest.h>
 
-namespace faultline::raft::gateway {
+namespace faultline {
 namespace {
 
-std::string random_bytes(Rng& rng, std::size_t size) {
+std::string bytes_to_encode(Rng& rng, std::size_t size) {
   std::string bytes;
   for (std::size_t i = 0; i < size; ++i) bytes += static_cast<char>(rng.below(256));
   return bytes;
 }
 
-std::string encoded(std::string_view bytes) {
+std::string in_base64(std::string_view bytes) {
   std::string out = "x";  // what is there stays
   append_base64(out, bytes);
   return out.substr(1);
@@ -47,32 +47,27 @@ TEST(Base64, TheVectorsOfTheRfc) {
                                                          {"fooba", "Zm9vYmE="},
                                                          {"foobar", "Zm9vYmFy"}};
   for (const auto& [bytes, text] : vectors) {
-    EXPECT_EQ(encoded(bytes), text);
-    EXPECT_EQ(from_base64(text).bytes, bytes);
+    EXPECT_EQ(in_base64(bytes), text);
+    EXPECT_EQ(from_base64(text), bytes);
   }
 }
 
 TEST(Base64, BytesOfEveryLengthComeBack) {
   Rng rng(1);
   for (std::size_t size = 0; size < 600; ++size) {
-    const std::string bytes = random_bytes(rng, size);
-    const Base64Decoded decoded = from_base64(encoded(bytes));
-    ASSERT_FALSE(decoded.corrupt_at.has_value());
-    ASSERT_EQ(decoded.bytes, bytes);
-    ASSERT_EQ(dumb_decode(encoded(bytes)), bytes);
+    const std::string bytes = bytes_to_encode(rng, size);
+    ASSERT_EQ(from_base64(in_base64(bytes)), bytes);
+    ASSERT_EQ(dumb_decode(in_base64(bytes)), bytes);
   }
 }
 
 TEST(Base64, AllShortTextsOfAFewCharactersAreJudgedAsTheDumbDecoderDoes) {
-  constexpr std::string_view characters = "AZ+/=-";
+  constexpr std::string_view characters = "AZ+/=!";
   std::vector<std::string> texts{""};
   for (std::size_t i = 0; i < texts.size(); ++i) {
-    const std::string text = texts[i];  // texts grows below
-    const Base64Decoded decoded = from_base64(text);
-    const auto wanted = dumb_decode(text);
-    ASSERT_EQ(!decoded.corrupt_at.has_value(), wanted.has_value()) << text;
-    ASSERT_EQ(wanted ? decoded.bytes : "", wanted.value_or("")) << text;
-    ASSERT_LE(decoded.corrupt_at.value_or(0), text.size()) << text;
+    const std::string text = texts[i];                                               // texts grows below
+    const std::size_t missing = text.contains('=') ? 0 : (4 - text.size() % 4) % 4;  // Padding may be left out.
+    ASSERT_EQ(from_base64(text), dumb_decode(text + std::string(missing, '='))) << text;
     if (text.size() < 6) {
       for (const char c : characters) texts.push_back(text + c);
     }
@@ -80,14 +75,5 @@ TEST(Base64, AllShortTextsOfAFewCharactersAreJudgedAsTheDumbDecoderDoes) {
   EXPECT_GT(texts.size(), 50'000U);
 }
 
-TEST(Base64, LineEndsAreSkippedWhereverTheyAre) {
-  for (std::size_t at = 0; at <= 8; ++at) {
-    std::string text = "Zm9vYg==";
-    text.insert(at, "\r\n");
-    EXPECT_EQ(from_base64(text).bytes, "foob") << at;
-    EXPECT_FALSE(from_base64(text).corrupt_at.has_value()) << at;
-  }
-}
-
 }  // namespace
-}  // namespace faultline::raft::gateway
+}  // namespace faultline
