@@ -1,7 +1,7 @@
 find_package(fmt REQUIRED)
 find_package(ZLIB REQUIRED)
 faultline_room(reports EXPORTED LIGHT SOURCES_FROM . run causes text html run_page pictures steps page_data campaign properties stored
-               DEPENDS checker PRIVATE fmt::fmt ZLIB::ZLIB)
+               DEPENDS checker PRIVATE fmt::fmt ZLIB::ZLIB $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 faultline_room(reports_suite LIGHT SOURCES_FROM suite DEPENDS reports PRIVATE fmt::fmt)
 
 # The built shell is part of the tree, so that no build needs node; see web/README.md for how it is made.

@@ -4,15 +4,15 @@
 #include <faultline/formats.hpp>
 
 #include <algorithm>
-#include <array>
 #include <deque>
 #include <limits>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <unordered_map>
 #include <unordered_set>
 
-#include "json_writer.hpp"
+#include "json_text.hpp"
 #include "properties/program_properties.hpp"
 #include "run/faults.hpp"
 #include "run/node_state.hpp"
@@ -49,41 +49,31 @@ class Carried {
   std::vector<std::uint32_t> position_;
 };
 
-void write_names(JsonWriter& json, const History& history, const PageHeader& header) {
-  std::vector<std::string> functions;
-  json.key("observers").open_list(true);
-  for (const std::string& f : history.functions()) {
-    functions.push_back(outside(f, 40));
-    json.boolean(only_observes(f));
-  }
-  json.close();
-  std::vector<std::string> keys;
-  for (const Value& key : history.keys()) keys.push_back(key.is_null() ? "" : show_key(key, 80));
-  json.key("functions").strings(functions, /*in_line=*/true);
-  json.key("keys").strings(keys, /*in_line=*/true);
-  json.key("nodes").strings(header.nodes, /*in_line=*/true);
-  json.key("errors").strings(header.errors, /*in_line=*/true);
-  json.key("values").strings(header.values, /*in_line=*/true);
-  constexpr std::array column_names{"kind", "index", "time",  "lane",  "line",   "process", "f",
-                                    "key",  "node",  "error", "input", "output", "input2",  "output2"};
-  json.key("columns").strings(column_names, /*in_line=*/true);
+Value value_list(const auto& items, const auto& value_of) {
+  std::vector<Value> values;
+  values.reserve(items.size());
+  for (const auto& item : items) values.emplace_back(value_of(item));
+  return Value::list(std::move(values));
 }
 
+std::string short_name(std::string_view name) { return outside(name, 40); }
+std::string key_name(const Value& key) { return key.is_null() ? "" : show_key(key, 80); }
+
 // Of the clients that are not known by their number.
-void write_client_names(JsonWriter& json, const History& history, const Carried& carried) {
+Value header_clients(const History& history, const Carried& carried) {
   std::unordered_set<Process> seen;
-  json.key("clients").open_object(true);
+  std::vector<Value::Entry> names;
   for (OperationIndex o = 0; o < history.operation_count(); ++o) {
     const EventIndex invoked = history.invoked(o);
     if (!carried(o) || !seen.insert(history.process(invoked)).second) continue;
     const std::string number = std::to_string(history.process(invoked)), name = client_text(history, invoked);
-    if (name != number) json.key(number).string(outside(name, 80));
+    if (name != number) names.emplace_back(number, outside(name, 80));
   }
-  json.close();
+  return Value::map(std::move(names));
 }
 
 // A transaction has no key of its own. This lists those that touch each key: all of them, or those around the first anomaly.
-void write_transaction_keys(JsonWriter& json, const ReportInput& input, const Carried& carried) {
+Value header_transaction_keys(const ReportInput& input, const Carried& carried) {
   constexpr OperationIndex most_operations = 50'000;
   const History& history = *input.history;
   const Anomaly* anomaly = leading_anomaly(input);
@@ -103,71 +93,67 @@ void write_transaction_keys(JsonWriter& json, const ReportInput& input, const Ca
       if (positions.empty() || positions.back() != *position) positions.push_back(*position);
     }
   }
-  json.key("transaction_keys").open_list();
-  for (const auto& [key, positions] : by_key) {
-    json.open_list(true).string(show_key(key, 80)).open_list(true);
-    for (const std::uint32_t position : positions) json.number(position);
-    json.close().close();
-  }
-  json.close();
+  return value_list(by_key, [](const auto& entry) {
+    return Value::list({show_key(entry.first, 80), value_list(entry.second, std::identity())});
+  });
 }
 
-void write_faults(JsonWriter& json, const History& history, const PageClock& clock) {
-  json.key("faults").open_list();
-  std::size_t written = 0;
+Value header_faults(const History& history, const PageClock& clock) {
+  std::vector<Value> faults;
   for (const FaultBand& band : fault_bands(history)) {
-    if (!clock.knows(history, band.from) || written++ >= max_bands) continue;
-    json.open_object(true).key("label").string(band.label()).key("kind").string(band.kind_name);
-    json.key("from").integer(clock.tick(history, band.from)).key("to");
+    if (!clock.knows(history, band.from) || faults.size() == max_bands) continue;
     const bool ends = band.to != none && clock.knows(history, band.to);
-    if (ends) {
-      json.integer(clock.tick(history, band.to));
-    } else {
-      json.null();
-    }
-    json.key("nodes").open_list(true);
-    for (const std::string& node : band.affected) json.string(outside(node, 40));
-    json.close().close();
+    faults.push_back(Value::map({{"label", harmless(band.label())},
+                                 {"kind", harmless(band.kind_name)},
+                                 {"from", clock.tick(history, band.from)},
+                                 {"to", ends ? Value(clock.tick(history, band.to)) : Value()},
+                                 {"nodes", value_list(band.affected, short_name)}}));
   }
-  json.close();
+  return Value::list(std::move(faults));
 }
 
-void write_verdicts(JsonWriter& json, const ReportInput& input) {
+Value header_verdicts(const ReportInput& input) {
+  if (!input.verdict) return Value::list({});
   std::unordered_map<Value, std::size_t> ids;
   const auto keys = input.history->keys();
   for (std::size_t id = 0; id < keys.size(); ++id) ids.emplace(keys[id], id);
-  json.key("verdicts").open_list();
-  const std::size_t count = input.verdict ? std::min(max_verdicts, input.verdict->by_key.size()) : 0;
-  for (std::size_t i = 0; i < count; ++i) {
-    const KeyVerdict& key = input.verdict->by_key[i];
-    json.open_list(true).string(key.key.is_null() ? "(all)" : show_key(key.key, 80));
-    json.number(static_cast<std::size_t>(key_verdict(input, key)));
-    json.number(key.operations).number(key.longest_prefix).string(outside(key.engine, 40));
-    json.string(outside(key.reason, reason_limit)).open_list(true);
-    const auto add = [&](const Value& one) {
-      if (const auto found = ids.find(one); found != ids.end()) json.number(found->second);
-    };
-    if (ids.contains(key.key) || !key.key.is_list()) {
-      add(key.key);
-    } else {
-      for (const Value& one : key.key.as_list()) add(one);
+  return value_list(input.verdict->by_key | std::views::take(max_verdicts), [&](const KeyVerdict& key) {
+    const bool is_one_key = ids.contains(key.key) || !key.key.is_list();
+    std::vector<Value> key_ids;
+    for (const Value& one : is_one_key ? std::span(&key.key, 1) : key.key.as_list()) {
+      if (const auto found = ids.find(one); found != ids.end()) key_ids.emplace_back(found->second);
     }
-    json.close().close();
-  }
-  json.close();
+    return Value::list({key.key.is_null() ? "(all)" : key_name(key.key), static_cast<int>(key_verdict(input, key)),
+                        key.operations, key.longest_prefix, short_name(key.engine), outside(key.reason, reason_limit),
+                        Value::list(std::move(key_ids))});
+  });
 }
 
-void write_operations(JsonWriter& json, std::string_view name, const std::vector<OperationIndex>& operations,
-                      const Carried& carried) {
-  json.key(name).open_list(true);
-  for (std::size_t i = 0; i < std::min(operations.size(), max_anomaly_operations); ++i) {
-    if (const auto position = carried(operations[i])) json.number(*position);
+Value carried_positions(const std::vector<OperationIndex>& operations, const Carried& carried) {
+  std::vector<Value> positions;
+  for (const OperationIndex operation : operations | std::views::take(max_anomaly_operations)) {
+    if (const auto position = carried(operation)) positions.emplace_back(*position);
   }
-  json.close();
+  return Value::list(std::move(positions));
 }
 
-void write_anomalies(JsonWriter& json, const ReportInput& input, const Carried& carried) {
-  json.key("anomalies").open_list();
+Value header_anomaly(const Anomaly& anomaly, const Carried& carried) {
+  std::vector<Value> prefix;
+  for (const PrefixStep& step : anomaly.prefix | std::views::take(max_anomaly_operations)) {
+    if (const auto position = carried(step.operation)) prefix.push_back(Value::list({*position, outside(step.state)}));
+  }
+  std::vector<Value::Entry> fields{{"key", key_name(anomaly.key)},
+                                   {"name", short_name(anomaly.name)},
+                                   {"sentence", spoken(anomaly.sentence)},
+                                   {"core", carried_positions(anomaly.core, carried)},
+                                   {"context", carried_positions(anomaly.context, carried)},
+                                   {"prefix", Value::list(std::move(prefix))}};
+  if (const auto position = carried(anomaly.culprit)) fields.emplace_back("culprit", *position);
+  if (const auto position = carried(anomaly.contradicted)) fields.emplace_back("contradicted", *position);
+  return Value::map(std::move(fields));
+}
+
+Value header_anomalies(const ReportInput& input, const Carried& carried) {
   std::vector<const Anomaly*> anomalies = ordered_anomalies(input);
   std::deque<Anomaly> of_program;
   for (const Finding& finding : input.observed) {
@@ -175,56 +161,20 @@ void write_anomalies(JsonWriter& json, const ReportInput& input, const Carried& 
     const bool leads = &finding == leading_node_finding(input);
     anomalies.insert(leads ? anomalies.begin() : anomalies.end(), &of_program.emplace_back(as_anomaly(finding)));
   }
-  const std::size_t count = std::min(max_anomalies, anomalies.size());
-  for (std::size_t i = 0; i < count; ++i) {
-    const Anomaly& anomaly = *anomalies[i];
-    json.open_object().key("key").string(anomaly.key.is_null() ? "" : show_key(anomaly.key, 80));
-    json.key("name").string(outside(anomaly.name, 40)).key("sentence").string(spoken(anomaly.sentence));
-    for (const auto& [name, operation] :
-         {std::pair{"culprit", anomaly.culprit}, std::pair{"contradicted", anomaly.contradicted}}) {
-      if (const auto position = carried(operation)) json.key(name).number(*position);
-    }
-    write_operations(json, "core", anomaly.core, carried);
-    write_operations(json, "context", anomaly.context, carried);
-    json.key("prefix").open_list();
-    for (std::size_t s = 0; s < std::min(anomaly.prefix.size(), max_anomaly_operations); ++s) {
-      const auto position = carried(anomaly.prefix[s].operation);
-      if (position) json.open_list(true).number(*position).string(outside(anomaly.prefix[s].state)).close();
-    }
-    json.close().close();
-  }
-  json.close();
+  return value_list(anomalies | std::views::take(max_anomalies),
+                    [&](const Anomaly* anomaly) { return header_anomaly(*anomaly, carried); });
 }
 
 std::int64_t tick_of(const Moment& moment, const History& history, const PageClock& clock) {
   return moment.event == none ? clock.tick(moment.since) : clock.tick(history, moment.event);
 }
 
-void write_terms(JsonWriter& json, const ReportInput& input, const PageClock& clock) {
-  const Terms terms = terms_seen(input);
-  json.key("terms").open_list();
-  for (const TermPoint& p : terms.overall) {
-    json.open_list(true).integer(tick_of(p.at, *input.history, clock)).integer(p.term).string(p.leader).close();
-  }
-  json.close().key("node_terms").open_list();
-  for (const NodeTerm& p : terms.by_node) {
-    json.open_list(true).string(p.node).integer(tick_of(p.at, *input.history, clock)).integer(p.term);
-    json.string(p.role).close();
-  }
-  json.close();
-}
-
-void write_offsets(JsonWriter& json, const History& history, const PageClock& clock) {
-  json.key("offsets").open_list();
-  if (clock.timed()) {
-    for (const ClockOffset& offset : clock_offsets(history)) {
-      json.open_list(true)
-          .string(outside(offset.node, 40) + (offset.wall ? "" : " mono"))
-          .integer(clock.tick(offset.time.time_since_epoch()));
-      json.seconds(offset.seconds).close();
-    }
-  }
-  json.close();
+Value header_offsets(const History& history, const PageClock& clock) {
+  if (!clock.timed()) return Value::list({});
+  return value_list(clock_offsets(history), [&](const ClockOffset& offset) {
+    const std::string name = short_name(offset.node) + (offset.wall ? "" : " mono");
+    return Value::list({name, clock.tick(offset.time.time_since_epoch()), json_seconds(offset.seconds)});
+  });
 }
 
 // The lines nearest to the first contradiction, else the last ones.
@@ -246,7 +196,8 @@ std::string as_read(const std::string& line) {
   return std::string(parsed.value().get("event").as_text()) + ": " + std::string(parsed.value().get("text").as_text());
 }
 
-void write_logs(JsonWriter& json, const ReportInput& input, const PageClock& clock) {
+Value header_logs(const ReportInput& input, const PageClock& clock) {
+  if (!input.run || !clock.timed()) return Value::list({});
   std::optional<Duration> centre;
   if (const Finding* finding = leading_node_finding(input); finding != nullptr && finding->time != no_time)
     centre = finding->time.time_since_epoch();
@@ -255,22 +206,18 @@ void write_logs(JsonWriter& json, const ReportInput& input, const PageClock& clo
     if (culprit < input.history->operation_count())
       centre = input.history->time(input.history->invoked(culprit)).time_since_epoch();
   }
-  json.key("logs").open_list();
-  if (input.run && clock.timed()) {
-    for (const NodeLog& log : input.run->logs) {
-      const std::size_t first = first_line_shown(log.lines, centre);
-      const std::size_t last = std::min(log.lines.size(), first + max_log_lines);
-      json.open_object().key("node").string(outside(log.node, 40)).key("file").string(outside(log.file));
-      json.key("left_out").number(log.lines.size() - (last - first));
-      json.key("bytes_left_out").number(log.bytes_left_out).key("lines").open_list();
-      for (std::size_t i = first; i < last; ++i) {
-        json.open_list(true).integer(clock.tick(log.lines[i].since));
-        json.string(outside(as_read(log.lines[i].text), log_line_limit)).close();
-      }
-      json.close().close();
-    }
-  }
-  json.close();
+  const auto of_line = [&](const LogLine& line) {
+    return Value::list({clock.tick(line.since), outside(as_read(line.text), log_line_limit)});
+  };
+  return value_list(input.run->logs, [&](const NodeLog& log) {
+    const auto shown =
+        std::span(log.lines).subspan(first_line_shown(log.lines, centre), std::min(log.lines.size(), max_log_lines));
+    return Value::map({{"node", short_name(log.node)},
+                       {"file", outside(log.file)},
+                       {"left_out", log.lines.size() - shown.size()},
+                       {"bytes_left_out", log.bytes_left_out},
+                       {"lines", value_list(shown, of_line)}});
+  });
 }
 
 }  // namespace
@@ -294,21 +241,41 @@ PageClock::PageClock(const History& history, std::int64_t unit) : unit_(unit), t
 std::string page_header_json(const ReportInput& input, const PageClock& clock, const PageHeader& header) {
   const History& history = *input.history;
   const Carried carried(*header.carried);
-  JsonWriter json;
-  json.open_object().key("schema").number(1).key("unit").integer(clock.unit()).key("timed").boolean(clock.timed());
-  json.key("origin").integer(clock.origin()).key("last").integer(clock.last());
-  json.key("total").number(history.operation_count()).key("carried").number(header.operations);
-  json.key("stride").number(header.stride).key("lanes").number(header.lane_count).key("lines").boolean(header.lines);
-  write_names(json, history, header);
-  write_client_names(json, history, carried);
-  write_transaction_keys(json, input, carried);
-  write_faults(json, history, clock);
-  write_verdicts(json, input);
-  write_anomalies(json, input, carried);
-  write_terms(json, input, clock);
-  write_offsets(json, history, clock);
-  write_logs(json, input, clock);
-  return json.close().take();
+  const Terms terms = terms_seen(input);
+  const auto of_term = [&](const TermPoint& p) {
+    return Value::list({tick_of(p.at, history, clock), p.term, harmless(p.leader)});
+  };
+  const auto of_node_term = [&](const NodeTerm& p) {
+    return Value::list({harmless(p.node), tick_of(p.at, history, clock), p.term, harmless(p.role)});
+  };
+  const Value columns = Value::list({"kind", "index", "time", "lane", "line", "process", "f", "key", "node", "error",
+                                     "input", "output", "input2", "output2"});
+  return to_json(Value::map({{"schema", 1},
+                             {"unit", clock.unit()},
+                             {"timed", clock.timed()},
+                             {"origin", clock.origin()},
+                             {"last", clock.last()},
+                             {"total", history.operation_count()},
+                             {"carried", header.operations},
+                             {"stride", header.stride},
+                             {"lanes", header.lane_count},
+                             {"lines", header.lines},
+                             {"observers", value_list(history.functions(), only_observes)},
+                             {"functions", value_list(history.functions(), short_name)},
+                             {"keys", value_list(history.keys(), key_name)},
+                             {"nodes", value_list(header.nodes, std::identity())},
+                             {"errors", value_list(header.errors, std::identity())},
+                             {"values", value_list(header.values, std::identity())},
+                             {"columns", columns},
+                             {"clients", header_clients(history, carried)},
+                             {"transaction_keys", header_transaction_keys(input, carried)},
+                             {"faults", header_faults(history, clock)},
+                             {"verdicts", header_verdicts(input)},
+                             {"anomalies", header_anomalies(input, carried)},
+                             {"terms", value_list(terms.overall, of_term)},
+                             {"node_terms", value_list(terms.by_node, of_node_term)},
+                             {"offsets", header_offsets(history, clock)},
+                             {"logs", header_logs(input, clock)}}));
 }
 
 }  // namespace faultline::reports

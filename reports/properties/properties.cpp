@@ -7,6 +7,7 @@
 #include <array>
 
 #include "history/stored_fields.hpp"
+#include "json_text.hpp"
 #include "property_list.hpp"
 #include "stored/properties.hpp"
 #include "stored/verdict.hpp"
@@ -149,32 +150,24 @@ std::vector<Property> stored::properties_in(const Value& verdict) {
   return properties;
 }
 
-void reports::write_properties(JsonWriter& json, const std::vector<Property>& properties) {
-  const auto write_text = [&](const char* field, const std::string& text) {
-    if (!text.empty()) json.key(field).string(spoken(text));
-  };
-  json.open_list();
-  for (const Property& property : properties) {
-    json.open_object(true).key("id").string(outside(property.id)).key("claim").string(outside(property.claim));
-    json.key("state").string(to_string(property.state()));
-    json.key("details").strings(property_details(property), /*in_line=*/true);
-    json.key("required").boolean(property.is_required);
-    json.key("count").number(property.count).key("attempts").number(property.attempts);
-    if (property.slowest > Duration()) json.key("slowest").integer(property.slowest.count());
-    if (property.limit > Duration()) json.key("limit").integer(property.limit.count());
-    write_text("unit", property.unit);
-    write_text("evidence", property.evidence);
-    if (property.count == 0) write_text("lack", property.lack);
-    write_text("doubt", property.doubt);
-    json.close();
-  }
-  json.close();
+reports::Json reports::properties_for_json(const std::vector<Property>& properties) {
+  return json_list(properties, [](const Property& property) {
+    Json json{{"id", outside(property.id)},           {"claim", outside(property.claim)},
+              {"state", to_string(property.state())}, {"details", property_details(property)},
+              {"required", property.is_required},     {"count", property.count},
+              {"attempts", property.attempts}};
+    if (property.slowest > Duration()) json["slowest"] = property.slowest.count();
+    if (property.limit > Duration()) json["limit"] = property.limit.count();
+    if (!property.unit.empty()) json["unit"] = spoken(property.unit);
+    if (!property.evidence.empty()) json["evidence"] = spoken(property.evidence);
+    if (!property.lack.empty() && property.count == 0) json["lack"] = spoken(property.lack);
+    if (!property.doubt.empty()) json["doubt"] = spoken(property.doubt);
+    return json;
+  });
 }
 
 std::string properties_json(const std::vector<Property>& properties) {
-  reports::JsonWriter json;
-  reports::write_properties(json, properties);
-  return json.take();
+  return reports::json_text(reports::properties_for_json(properties));
 }
 
 }  // namespace faultline

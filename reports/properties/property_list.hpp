@@ -1,10 +1,10 @@
 // The list of properties (properties.hpp) of a run, hunt or campaign, and how each report format shows it.
 #pragma once
 
+#include <nlohmann/json_fwd.hpp>
+
 #include <faultline/campaign_report.hpp>
 #include <faultline/report.hpp>
-
-#include "json_writer.hpp"
 
 namespace faultline::reports {
 
@@ -27,6 +27,6 @@ std::string properties_for_terminal(const std::vector<Property>& properties);
 std::string properties_for_markdown(const std::vector<Property>& properties);
 // One <property> element for each. A test case would make a property that is not offered look like a skipped test.
 std::string properties_for_junit(const std::vector<Property>& properties);
-void write_properties(JsonWriter& json, const std::vector<Property>& properties);
+nlohmann::ordered_json properties_for_json(const std::vector<Property>& properties);
 
 }  // namespace faultline::reports

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "json_text.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
@@ -149,17 +150,14 @@ std::vector<std::string> gap_lines_without_properties(const ReportInput& input) 
   return input.properties.empty() ? gap_lines(input) : std::vector<std::string>();
 }
 
-void write_goals(JsonWriter& json, const ReportInput& input) {
-  json.key("tested").open_list();
-  for (const TestGoal& goal : test_goals(input)) {
-    json.open_object(true).key("area").string(to_string(goal.area)).key("name").string(outside(goal.name, 120));
-    json.key("attempts").number(goal.attempts).key("count").number(goal.count);
-    json.key("need").string(to_string(goal.need)).key("check").string(goal.check);
-    if (!goal.is_met()) json.key("reason").string(spoken(goal.reason));
-    if (goal.is_missing_fault) json.key("missing").boolean(true);
-    json.close();
-  }
-  json.close();
+Json goals_json(const ReportInput& input) {
+  return json_list(test_goals(input), [](const TestGoal& goal) {
+    Json json{{"area", to_string(goal.area)}, {"name", outside(goal.name, 120)}, {"attempts", goal.attempts},
+              {"count", goal.count},          {"need", to_string(goal.need)},    {"check", goal.check}};
+    if (!goal.is_met()) json["reason"] = spoken(goal.reason);
+    if (goal.is_missing_fault) json["missing"] = true;
+    return json;
+  });
 }
 
 }  // namespace faultline::reports

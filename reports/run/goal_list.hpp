@@ -1,9 +1,9 @@
 // The list of what a run or check set out to test (goals.hpp), as the reports use it.
 #pragma once
 
-#include <faultline/report.hpp>
+#include <nlohmann/json_fwd.hpp>
 
-#include "json_writer.hpp"
+#include <faultline/report.hpp>
 
 namespace faultline::reports {
 
@@ -19,7 +19,7 @@ std::vector<std::string> gap_lines(const ReportInput& input);
 std::vector<std::string> gap_lines_without_properties(const ReportInput& input);
 
 // The field `tested` of verdict.json.
-void write_goals(JsonWriter& json, const ReportInput& input);
+nlohmann::ordered_json goals_json(const ReportInput& input);
 
 // How many events the watches of an mvcc history delivered.
 std::uint64_t watch_events(const Verdict& verdict);

@@ -8,7 +8,7 @@
 
 #include "conclusion.hpp"
 #include "facts.hpp"
-#include "json_writer.hpp"
+#include "json_text.hpp"
 #include "run/faults.hpp"
 #include "run/node_state.hpp"
 #include "run/run_account.hpp"
@@ -25,30 +25,14 @@ namespace {
 constexpr std::size_t most = 10'000;  // entries of one list
 constexpr std::size_t most_findings = 100, most_outages = 100;
 
-void write_facts_list(JsonWriter& json, std::string_view name, const std::vector<Fact>& facts) {
-  json.key(name).open_list();
-  for (const Fact& fact : facts)
-    json.open_object(true).key("label").string(fact.label).key("value").string(fact.value).close();
-  json.close();
-}
+Json fact_json(const Fact& fact) { return {{"label", fact.label}, {"value", fact.value}}; }
+Json command_json(const Command& command) { return {{"line", command.line}, {"note", command.note}}; }
 
-void write_words(JsonWriter& json, const Conclusion& conclusion) {
-  const ReportInput& input = conclusion.input;
-  json.key("headline").string(conclusion.headline).key("sentence").string(conclusion.sentence);
-  json.key("scope").string(scope(input));
-  write_facts_list(json, "facts", facts(conclusion));
-  write_facts_list(json, "configuration", configuration(input));
-  const std::vector<Finding>& found = conclusion.findings;
-  json.key("findings").open_list();
-  for (std::size_t i = 0; i < std::min(found.size(), most_findings); ++i) {
-    json.open_object(true).key("class").string(outside(found[i].detector)).key("key");
-    json.text_or_null(found[i].key.is_null() ? "" : show_key(found[i].key)).key("sentence").string(found[i].sentence);
-    json.key("count").number(found[i].count).close();
-  }
-  json.close().key("commands").open_list();
-  for (const Command& command : commands(input))
-    json.open_object(true).key("line").string(command.line).key("note").string(command.note).close();
-  json.close();
+Json finding_words_json(const Finding& finding) {
+  return {{"class", outside(finding.detector)},
+          {"key", text_or_null(finding.key.is_null() ? "" : show_key(finding.key))},
+          {"sentence", finding.sentence},
+          {"count", finding.count}};
 }
 
 struct Latencies {
@@ -60,9 +44,13 @@ struct Latencies {
     std::nth_element(spent.begin(), spent.begin() + static_cast<std::ptrdiff_t>(place), spent.end());
     return spent[place];
   }
+  Json percentiles() {
+    if (spent.empty()) return nullptr;
+    return {{"p50", at(0.5)}, {"p90", at(0.9)}, {"p99", at(0.99)}, {"max", at(1)}};
+  }
 };
 
-void write_operations(JsonWriter& json, const History& history) {
+Json latencies_json(const History& history) {
   std::map<std::string, Latencies> by_function;
   for (OperationIndex o = 0; o < history.operation_count(); ++o) {
     Latencies& latencies = by_function[history.functions()[history.operation_function(o)]];
@@ -73,109 +61,99 @@ void write_operations(JsonWriter& json, const History& history) {
     if (from != no_time && to != no_time)
       latencies.spent.push_back(elapsed(from.time_since_epoch().count(), to.time_since_epoch().count()).count());
   }
-  json.key("operations").open_list();
+  Json list = Json::array();
   for (auto& [f, latencies] : by_function) {
-    json.open_object(true).key("f").string(outside(f, 40)).key("ok").number(latencies.ok).key("fail");
-    json.number(latencies.fail).key("info").number(latencies.open).key("latency_ns");
-    if (latencies.spent.empty()) {
-      json.null();
-    } else {
-      json.open_object(true).key("p50").integer(latencies.at(0.5)).key("p90").integer(latencies.at(0.9));
-      json.key("p99").integer(latencies.at(0.99)).key("max").integer(latencies.at(1)).close();
-    }
-    json.close();
+    list.push_back({{"f", outside(f, 40)},
+                    {"ok", latencies.ok},
+                    {"fail", latencies.fail},
+                    {"info", latencies.open},
+                    {"latency_ns", latencies.percentiles()}});
   }
-  json.close();
+  return list;
 }
 
 // A moment of the history; null where the source has no times.
-JsonWriter& write_time(JsonWriter& json, const History& history, EventIndex e) {
-  if (e == none || history.time(e) == no_time) return json.null();
-  return json.integer(history.time(e).time_since_epoch().count());
+Json time_json(const History& history, EventIndex e) {
+  if (e == none || history.time(e) == no_time) return nullptr;
+  return history.time(e).time_since_epoch().count();
 }
 
-void write_bands(JsonWriter& json, const History& history) {
-  const std::vector<FaultBand> bands = fault_bands(history);
-  json.key("fault_bands").open_list();
-  for (std::size_t i = 0; i < std::min(bands.size(), most); ++i) {
-    json.open_object(true).key("kind").string(bands[i].kind_name).key("label").string(bands[i].label()).key("from");
-    write_time(json, history, bands[i].from).key("to");
-    write_time(json, history, bands[i].to).key("nodes").open_list(true);
-    for (const std::string& node : bands[i].affected) json.string(outside(node, 40));
-    json.close().close();
-  }
-  json.close();
+Json band_json(const History& history, const FaultBand& band) {
+  return {{"kind", band.kind_name},
+          {"label", band.label()},
+          {"from", time_json(history, band.from)},
+          {"to", time_json(history, band.to)},
+          {"nodes", json_list(band.affected, [](const std::string& node) { return outside(node, 40); })}};
 }
 
-void write_nodes(JsonWriter& json, const ReportInput& input) {
+Json outage_json(const Outage& outage) {
+  return {{"of", outage.of_reads ? "reads" : "writes"},
+          {"from", outage.from.time_since_epoch().count()},
+          {"lasted", outage.lasted.count()},
+          {"sentence", outage.sentence()}};
+}
+
+Json offset_json(const ClockOffset& offset) {
+  return {{"node", outside(offset.node, 40)},
+          {"time", offset.time.time_since_epoch().count()},
+          {"seconds", json_seconds(offset.seconds)},
+          {"clock", offset.wall ? "wall" : "mono"}};
+}
+
+Json log_json(const NodeLog& log) {
+  return {{"node", outside(log.node, 40)},
+          {"file", outside(log.file)},
+          {"lines", log.lines.size()},
+          {"bytes_left_out", log.bytes_left_out}};
+}
+
+Json nodes_json(const ReportInput& input) {
   const History& history = *input.history;
   const Terms terms = terms_seen(input);
-  const auto time_of = [&](const Moment& at) -> JsonWriter& {
-    return at.event == none ? json.integer(at.since.count()) : write_time(json, history, at.event);
+  const auto time_of = [&](const Moment& at) {
+    return at.event == none ? Json(at.since.count()) : time_json(history, at.event);
   };
-  json.key("terms").open_list();
-  for (std::size_t i = 0; i < std::min(terms.overall.size(), most); ++i) {
-    const TermPoint& p = terms.overall[i];
-    json.open_object(true).key("time");
-    time_of(p.at).key("term").integer(p.term).key("leader").text_or_null(p.leader).close();
-  }
-  json.close().key("node_terms").open_list();
-  for (std::size_t i = 0; i < std::min(terms.by_node.size(), most); ++i) {
-    const NodeTerm& p = terms.by_node[i];
-    json.open_object(true).key("node").string(p.node).key("time");
-    time_of(p.at).key("term").integer(p.term).key("role").text_or_null(p.role).close();
-  }
-  json.close().key("clock_offsets").open_list();
-  const std::vector<ClockOffset> offsets = clock_offsets(history);
-  for (std::size_t i = 0; i < std::min(offsets.size(), most); ++i) {
-    json.open_object(true).key("node").string(outside(offsets[i].node, 40)).key("time");
-    json.integer(offsets[i].time.time_since_epoch().count()).key("seconds").seconds(offsets[i].seconds);
-    json.key("clock").string(offsets[i].wall ? "wall" : "mono").close();
-  }
-  json.close().key("logs").open_list();
-  if (input.run) {
-    for (const NodeLog& log : input.run->logs) {
-      json.open_object(true).key("node").string(outside(log.node, 40)).key("file").string(outside(log.file));
-      json.key("lines").number(log.lines.size()).key("bytes_left_out").number(log.bytes_left_out).close();
-    }
-  }
-  json.close();
+  const auto of_term = [&](const TermPoint& p) -> Json {
+    return {{"time", time_of(p.at)}, {"term", p.term}, {"leader", text_or_null(p.leader)}};
+  };
+  const auto of_node_term = [&](const NodeTerm& p) -> Json {
+    return {{"node", p.node}, {"time", time_of(p.at)}, {"term", p.term}, {"role", text_or_null(p.role)}};
+  };
+  return {{"terms", json_list(terms.overall, of_term, most)},
+          {"node_terms", json_list(terms.by_node, of_node_term, most)},
+          {"clock_offsets", json_list(clock_offsets(history), offset_json, most)},
+          {"logs", input.run ? json_list(input.run->logs, log_json) : Json::array()}};
 }
 
 }  // namespace
 
 std::string render_report_json(const Conclusion& conclusion) {
   const ReportInput& input = conclusion.input;
-  JsonWriter json;
-  json.open_object().key("schema").number(1).key("verdict").string(to_string(effective_verdict(input)));
-  json.key("exit_code").integer(exit_code(conclusion)).key("utc").text_or_null(input.utc);
-  write_words(json, conclusion);
-  const Coverage c = coverage(*input.history);
-  json.key("coverage").open_object(true).key("operations").number(c.operations).key("under_fault");
-  json.number(c.under_fault).key("ok").number(c.ok).key("fail").number(c.fail).key("info").number(c.open).close();
-  write_operations(json, *input.history);
-  write_bands(json, *input.history);
-  json.key("outages").open_list();
-  const std::vector<Outage> outages = run_account(*input.history).outages;
-  for (const Outage& outage : std::span(outages).first(std::min(outages.size(), most_outages))) {
-    json.open_object(true)
-        .key("of")
-        .string(outage.of_reads ? "reads" : "writes")
-        .key("from")
-        .integer(outage.from.time_since_epoch().count());
-    json.key("lasted").integer(outage.lasted.count()).key("sentence").string(outage.sentence()).close();
-  }
-  json.close();
-  write_nodes(json, input);
-  json.key("pictures").open_list();
+  const History& history = *input.history;
+  Json json{{"schema", 1},
+            {"verdict", to_string(effective_verdict(input))},
+            {"exit_code", exit_code(conclusion)},
+            {"utc", text_or_null(input.utc)},
+            {"headline", conclusion.headline},
+            {"sentence", conclusion.sentence},
+            {"scope", scope(input)},
+            {"facts", json_list(facts(conclusion), fact_json)},
+            {"configuration", json_list(configuration(input), fact_json)},
+            {"findings", json_list(conclusion.findings, finding_words_json, most_findings)},
+            {"commands", json_list(commands(input), command_json)},
+            {"coverage", coverage_json(coverage(history))},
+            {"operations", latencies_json(history)},
+            {"fault_bands", json_list(fault_bands(history), std::bind_front(band_json, std::cref(history)), most)},
+            {"outages", json_list(run_account(history).outages, outage_json, most_outages)}};
+  json.update(nodes_json(input));
+  json.update({{"pictures", Json::array()}, {"artefacts", Json::array()}});
   for (const auto& [cause, picture] : pictures_of_findings(conclusion))
-    json.open_object(true).key("cause").string(cause).key("picture").value(picture_value(picture)).close();
-  json.close().key("artefacts").open_list();
+    json["pictures"].push_back({{"cause", cause}, {"picture", json_of(picture_value(picture))}});
   if (input.run) {
     for (const auto& [name, hash] : input.run->artefacts)
-      json.open_object(true).key("file").string(outside(name)).key("sha256").string(outside(hash)).close();
+      json["artefacts"].push_back({{"file", outside(name)}, {"sha256", outside(hash)}});
   }
-  return json.close().close().take();
+  return json_text(json);
 }
 
 }  // namespace faultline

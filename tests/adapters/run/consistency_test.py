@@ -16,7 +16,7 @@ class Consistency(AsAUser):
                 ('report.html', r'\ssucceeded,', '1 succeeded,', 'report.html counts the outcomes'),
                 ('summary.md', '✓', '–', 'summary.md has 0 passed checks'),
                 ('junit.xml', 'failures="0"', 'failures="1"', 'junit.xml counts 1 failures'),
-                ('verdict.json', r'"held", "details": \[', '"broken", "details": ["finding: crashed", ', 'crashed is cited'),
+                ('verdict.json', r'"held",\s+"details": \[', '"broken", "details": ["finding: crashed", ', 'crashed is cited'),
                 ('verdict.json', r'"faults": \[', '"faults": [{"kind": "kill", "count": 3, "came": false}', 'never injected')):
             with self.subTest(problem):
                 path = f'runs/latest/{name}'
