@@ -4,4 +4,5 @@ find_library(FAULTLINE_ZSTD zstd REQUIRED)
 set_source_files_properties(base/sha256.cpp PROPERTIES COMPILE_OPTIONS $<${FAULTLINE_CHOOSES_LEVELS}:-O2> SKIP_PRECOMPILE_HEADERS ON)
 faultline_room(base EXPORTED SANITIZED DIR base)
 faultline_room(history EXPORTED SANITIZED SOURCES_FROM . bytes causes faults json jepsen mapping raft records recording rewriting txn mvcc
-               DEPENDS base PRIVATE fmt::fmt simdjson::simdjson ZLIB::ZLIB $<BUILD_INTERFACE:${FAULTLINE_ZSTD}> $<INSTALL_INTERFACE:zstd>)
+               DEPENDS base PRIVATE fmt::fmt simdjson::simdjson $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>
+               ZLIB::ZLIB $<BUILD_INTERFACE:${FAULTLINE_ZSTD}> $<INSTALL_INTERFACE:zstd>)

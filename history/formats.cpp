@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <functional>
 
+#include "bytes/unicode.hpp"
 #include "detect.hpp"
 #include "jepsen/final_polls.hpp"
 #include "json/json.hpp"
@@ -59,6 +60,10 @@ Result<Detected> read_into(Recorder& recorder, ByteSource source, const ReadOpti
     if (!more) return more.error();
     if (!more.value()) break;
   }
+  // Zero bytes are valid UTF-8, so each reader would report something other than the encoding.
+  if (input.window().substr(0, 2).contains('\0'))
+    return located({.file = input.name(), .line = {}},
+                   {0, "expected UTF-8, found a zero byte", "save the file as UTF-8"});
   if (has_only_returns(input.window())) input.end_lines_at_returns();
   constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
   if (input.window().starts_with(byte_order_mark)) {
@@ -193,7 +198,9 @@ Result<ReadResult> read_history(std::string_view bytes, const ReadOptions& optio
 }
 
 Result<Value> parse_json(std::string_view text) {
-  std::string padded = utf8_text(std::string(text));
+  auto decoded = decoded_text(std::string(text));
+  if (!decoded) return decoded.error();
+  std::string& padded = decoded.value();
   const std::size_t size = padded.size();
   padded.append(ChunkReader::padding, '\0');
   auto parsed = JsonReader().value(std::string_view(padded).substr(0, size));

@@ -6,7 +6,6 @@
 #include <cmath>
 
 #include "bytes/unicode.hpp"
-#include "history/base/sha256.hpp"
 
 namespace faultline {
 
@@ -36,24 +35,6 @@ bool is_escaped_or_word(std::string_view key) {
 }
 
 bool is_escaped(std::string_view key) { return key.starts_with("$$") && is_escaped_or_word(key); }
-
-std::string to_hex(std::string_view bytes) {
-  return hexadecimal({reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size()});
-}
-
-std::optional<std::string> from_hex(std::string_view digits) {
-  if (digits.size() % 2 != 0) return std::nullopt;
-  const auto digit = [](char c) { return c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1; };
-  std::string out;
-  out.reserve(digits.size() / 2);
-  for (std::size_t i = 0; i < digits.size(); i += 2) {
-    const int high = digit(digits[i]);
-    const int low = digit(digits[i + 1]);
-    if (high < 0 || low < 0) return std::nullopt;
-    out += static_cast<char>(high << 4 | low);
-  }
-  return out;
-}
 
 std::string printable(std::string_view text) { return is_utf8(text) ? std::string(text) : escape_controls(text); }
 

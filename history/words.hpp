@@ -27,9 +27,6 @@ bool is_escaped_or_word(std::string_view key);
 // Two or more '$' and a word: what the writer made of such a key.
 bool is_escaped(std::string_view key);
 
-std::string to_hex(std::string_view bytes);
-std::optional<std::string> from_hex(std::string_view digits);  // lower case, an even number of digits
-
 // `text` itself if it is UTF-8, else with the bad bytes escaped: names can be shown, but not carried.
 std::string printable(std::string_view text);
 

@@ -1,1 +1,1 @@
-faultline_room(description WAITS SANITIZED DEPENDS live PRIVATE fmt::fmt tomlplusplus::tomlplusplus OpenSSL::Crypto)
+faultline_room(description WAITS SANITIZED DEPENDS live platform PRIVATE fmt::fmt tomlplusplus::tomlplusplus OpenSSL::Crypto)

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <fstream>
 #include <sstream>
 
 #include <faultline/formats.hpp>
@@ -12,6 +11,7 @@
 #include <faultline/text.hpp>
 
 #include "adapters/live/secrets/secret_search.hpp"
+#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/toml_text.hpp"
 #include "globs.hpp"
 #include "history/base/phrases.hpp"
@@ -473,7 +473,7 @@ Result<Description> read_with_variants(const std::string& text, const fs::path& 
 
 Result<Description> parse_description(const std::string& text, const fs::path& file, const Texts& chosen) {
   Reading reading;
-  return reading.collect(file.string(), [&] { return read_with_variants(utf8_text(text), file, chosen, reading); });
+  return reading.collect(file.string(), [&] { return read_with_variants(text, file, chosen, reading); });
 }
 
 Result<Description> read_description(const fs::path& given, const Texts& chosen) {
@@ -481,11 +481,13 @@ Result<Description> read_description(const fs::path& given, const Texts& chosen)
   std::error_code error;
   const fs::path file = fs::is_directory(given, error) ? given / "system.toml" : given;
   const std::uintmax_t bytes = fs::file_size(file, error);
-  std::ifstream in;
-  if (!error && bytes <= most_bytes) in.open(file, std::ios::binary);
-  if (in.is_open()) return parse_description({std::istreambuf_iterator<char>(in), {}}, file, chosen);
+  if (!error && bytes <= most_bytes) {
+    const auto text = read_file(file);
+    if (!text) return Error::bad_input(text.error().message, text.error().remedy);
+    return parse_description(text.value(), file, chosen);
+  }
   return Error::bad_input(
-      fmt::format("{}: error: {}", file.string(), error ? error.message() : "it is not readable, or larger than 1 MiB"),
+      fmt::format("{}: error: {}", file.string(), error ? error.message() : "it is larger than 1 MiB"),
       "name the description of a system; `faultline init NAME` writes one");
 }
 

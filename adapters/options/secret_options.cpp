@@ -59,7 +59,7 @@ std::string concealed_value(std::string_view key, const std::string& value) {
 }
 
 std::string concealed_toml(const std::string& text) try {
-  std::string concealed = utf8_text(text);
+  std::string concealed = text;
   ConcealedValues values;
   find_concealed(parse_toml(concealed), "", "", values);
   if (values.empty()) return text;

@@ -1,32 +1,23 @@
 #include "read_file.hpp"
 
-#include <faultline/formats.hpp>
-
 #include <fmt/format.h>
 
-#include <cerrno>
-#include <cstring>
-#include <fstream>
+#include "history/base/read_bytes.hpp"
+#include "history/bytes/unicode.hpp"
 
 namespace faultline::inline platform {
 
 Result<std::string> read_file(const std::filesystem::path& path) {
-  constexpr std::size_t limit = 1U << 30;
-  errno = 0;
-  std::ifstream file(path, std::ios::binary);
-  const auto failed = [&] {
-    return Error::environment(fmt::format("{}: cannot read it: {}", path.string(), std::strerror(errno ? errno : EIO)),
+  auto bytes = read_bytes(path);
+  if (!bytes && bytes.error() == std::errc::file_too_large)
+    return Error::bad_input(fmt::format("{}: larger than 1 GiB", path.string()));
+  if (!bytes) {
+    return Error::environment(fmt::format("{}: cannot read it: {}", path.string(), bytes.error().message()),
                               "check the path and its permissions");
-  };
-  if (!file) return failed();
-  std::string bytes;
-  std::string chunk(1 << 16, '\0');
-  while (file.read(chunk.data(), static_cast<std::streamsize>(chunk.size())) || file.gcount() > 0) {
-    bytes.append(chunk, 0, static_cast<std::size_t>(file.gcount()));
-    if (bytes.size() > limit) return Error::bad_input(fmt::format("{}: larger than 1 GiB", path.string()));
   }
-  if (file.bad()) return failed();
-  return utf8_text(std::move(bytes));
+  auto text = decoded_text(std::move(*bytes));
+  if (!text) return in_file(path.string(), text.error());
+  return text;
 }
 
 std::string beside(const std::string& path, const std::string& file) {

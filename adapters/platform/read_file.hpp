@@ -8,7 +8,7 @@
 
 namespace faultline::inline platform {
 
-// A text of up to 1 GiB, see utf8_text(); the error names the file and why it cannot be read.
+// A text of up to 1 GiB, see decoded_text(); the error names the file and why it cannot be read.
 Result<std::string> read_file(const std::filesystem::path& path);
 
 // A file that the configuration at `path` names: the one beside it if there is one, wherever the folder lies by now; else as it is named.

@@ -1,6 +1,6 @@
 // DecodedSource: the text of a file, whatever it was saved as. Private to history/.
 //
-// A file may be packed (gzip, zstd) and in UTF-16, with a byte-order mark or without; what comes out is UTF-8. The first
+// A file may be packed (gzip, zstd) and in UTF-16 with a byte-order mark; what comes out is UTF-8. The first
 // bytes decide. A plain file is handed on as it is, its own byte-order mark included, and costs nothing.
 #pragma once
 
@@ -12,11 +12,10 @@
 #include <faultline/result.hpp>
 
 #include "source.hpp"
+#include "unicode.hpp"
 #include "unpack.hpp"
 
 namespace faultline {
-
-enum class ByteOrder { little_endian, big_endian };
 
 class DecodedSource {
  public:
@@ -39,16 +38,12 @@ class DecodedSource {
   using Reader = Result<std::size_t> (DecodedSource::*)(char*, std::size_t);
   Result<std::string> look(Reader reader);
   Result<std::size_t> raw(char* into, std::size_t size) { return source_.read(into, size); }
-  Result<void> convert();  // more of the UTF-16 into text_
+  Result<void> convert(std::string_view piece);  // UTF-16 into head_; an empty piece is the end
 
   ByteSource source_;
   std::unique_ptr<Unpacker> unpacker_;
-  std::string head_;  // unpacked, and not yet given
-  std::optional<ByteOrder> utf16_;
-  std::string units_;  // UTF-16 not yet converted
-  std::string text_;   // UTF-8 not yet given, from text_at_
-  std::size_t text_at_ = 0;
-  std::uint64_t line_ = 1, column_ = 1;  // in characters
+  std::string head_;  // text that is not yet given
+  std::optional<Utf16Decoder> utf16_;
 };
 
 }  // namespace faultline

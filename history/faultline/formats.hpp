@@ -1,7 +1,7 @@
 // Reading histories: native JSONL, Jepsen's EDN, its log lines and tables, key-value logs, and records of
 // whole operations.
 //
-// A file may be packed with gzip or zstd, be in UTF-16, have a byte-order mark, any line ends, and the colour codes and
+// A file may be packed with gzip or zstd, be in UTF-16 with a byte-order mark, have any line ends, and the colour codes and
 // blanks that terminals and web pages add. JSON events may also stand in one list, [{…},{…}] or {"history":[…]}, or be
 // spread over lines.
 //
@@ -139,10 +139,7 @@ Result<Event> unwrap_versioned(Event event);
 // One value as JSON (escaped as above) and as EDN, on one line; and back.
 std::string to_json(const Value& value);
 std::string to_edn(const Value& value);
-Result<Value> parse_json(std::string_view text);  // UTF-8 or UTF-16, with or without a byte-order mark
+Result<Value> parse_json(std::string_view text);  // UTF-8, or UTF-16 with a byte-order mark
 Result<Value> parse_edn(std::string_view text);
-
-// A small text file as UTF-8 without a byte-order mark, also if it was saved as UTF-16; any other stays as it is.
-std::string utf8_text(std::string bytes);
 
 }  // namespace faultline

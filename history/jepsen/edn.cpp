@@ -10,6 +10,7 @@
 
 #include "bytes/unicode.hpp"
 #include "edn_bytes.hpp"
+#include "history/base/hex.hpp"
 #include "json/json.hpp"
 #include "numbers.hpp"
 #include "words.hpp"

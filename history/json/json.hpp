@@ -22,7 +22,7 @@ void append_json_string(std::string& out, std::string_view text);  // with quote
 // Exact integers of any length, else doubles. nullopt: not a JSON number, or beyond the range of a double.
 std::optional<Value> json_number(std::string_view token);
 
-// Where and why `text` is no JSON, with bounded memory and no recursion; nullopt if it is.
+// Where and why `text` is no JSON, without recursion; nullopt if it is.
 std::optional<Complaint> scan_json(std::string_view text);
 
 // Reads one line, or one value. Keeps simdjson's buffers between calls. REQUIRES for all: at least ChunkReader::padding

@@ -212,12 +212,8 @@ Result<void> JsonItems::leave_wrapper() {
   }
 }
 
-Error JsonItems::error(Complaint complaint) const {
-  const Place place = place_in(input_.name(), input_.window(), complaint.offset, line_, column_);
-  // Other places in a complaint count from the object's start, which is not that of the line.
-  if (column_ > 0 || place.line_number != line_)
-    complaint.text.resize(std::min(complaint.text.find("; the '"), complaint.text.size()));
-  return located(place, complaint);
+Error JsonItems::error(const Complaint& complaint) const {
+  return located(place_in(input_.name(), input_.window(), complaint.offset, line_, column_), complaint);
 }
 
 }  // namespace faultline

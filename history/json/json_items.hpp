@@ -32,7 +32,7 @@ class JsonItems {
   };
   Result<Item> next();
   // Complaints about the item that next() gave last.
-  [[nodiscard]] Error error(Complaint complaint) const;
+  [[nodiscard]] Error error(const Complaint& complaint) const;
   // Members of the object around a list, or something after it.
   [[nodiscard]] bool ignored() const { return ignored_; }
   // The lines between objects that begin with #.

@@ -9,6 +9,7 @@
 
 #include "bytes/input.hpp"
 #include "faults/fault_names.hpp"
+#include "history/base/hex.hpp"
 #include "json.hpp"
 #include "mapping/events.hpp"
 #include "numbers.hpp"
@@ -142,8 +143,8 @@ class LineParser {
     auto root = document();
     if (!root) return std::nullopt;
     if (text_[start] != '{' && text_[start] != '[') {
-      if (scan_json(text_)) return refuse(simdjson::TAPE_ERROR);
       if (text_[start] != '"') return literal(trimmed(text_.substr(start)));
+      if (scan_json(text_)) return refuse(simdjson::TAPE_ERROR);
       std::string_view text;
       if (const auto error = root->get_string().get(text)) return refuse(error);
       return Value::string(text);
@@ -177,7 +178,8 @@ class LineParser {
     }
     const std::string_view token = value.raw_json_token();
     if (type != ondemand::json_type::array && type != ondemand::json_type::object) return literal(trimmed(token));
-    if (depth == max_depth) return refuse(simdjson::DEPTH_ERROR);
+    if (depth == max_depth)
+      return refuse(offset(token), fmt::format("expected at most {} levels of nesting, found one more", max_depth));
     return type == ondemand::json_type::array ? list(value, depth + 1) : map(value, depth + 1);
   }
 

@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "bytes/unicode.hpp"
+#include "history/base/hex.hpp"
 #include "json.hpp"
 #include "numbers.hpp"
 #include "words.hpp"

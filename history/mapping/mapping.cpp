@@ -220,8 +220,7 @@ Result<FieldName> parse_item(std::string_view item) {
   return field[0];
 }
 
-Result<std::vector<FieldName>> parse_file(std::string bytes) {
-  std::string text = utf8_text(std::move(bytes));
+Result<std::vector<FieldName>> parse_file(std::string text) {
   if (text.find('\n') == std::string::npos) std::ranges::replace(text, '\r', '\n');
   text = cleaned(text, Quoting::lines);
   std::vector<FieldName> fields;

@@ -73,7 +73,7 @@ std::vector<std::string_view> split_items(std::string_view line, bool has_commen
 // One item, NAME=VALUE. The error is bad_input.
 Result<FieldName> parse_item(std::string_view item);
 // The text of a mapping file, in any encoding that histories may have. The error has its line (Error::at_line).
-Result<std::vector<FieldName>> parse_file(std::string bytes);
+Result<std::vector<FieldName>> parse_file(std::string text);
 
 // The entries as --fields takes them.
 std::string spelled(std::span<const Entry> entries);

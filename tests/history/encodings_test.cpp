@@ -7,6 +7,7 @@
 
 #include <functional>
 
+#include "history/bytes/unicode.hpp"
 #include "random_values.hpp"
 #include "support.hpp"
 #include "tests/support/writers/writers.hpp"
@@ -79,8 +80,6 @@ TEST(Encodings, PackedAndUtf16FilesHoldTheSameHistory) {
                                        zstd(plain),
                                        utf16(plain, false, true),
                                        utf16(plain, true, true),
-                                       utf16(plain, false, false),
-                                       utf16(plain, true, false),
                                        gzip(utf16(plain, false, true)),
                                        zstd("\xef\xbb\xbf" + plain),
                                        gzip(plain.substr(0, 150)) + gzip(plain.substr(150)) + std::string(512, '\0'),
@@ -99,13 +98,13 @@ TEST(Encodings, LongPackedHistoriesStreamThroughEveryFormat) {
   }
   for (const Format format : {Format::jsonl, Format::jepsen_edn, Format::kv_log}) {
     const std::string text = write_history(history, format).value().text;
-    for (const std::string& file : {gzip(text), zstd(text), utf16(text, false, false)})
+    for (const std::string& file : {gzip(text), zstd(text), utf16(text, false, true)})
       EXPECT_EQ(difference(history, read_ok(file).history), "");
   }
 }
 
 TEST(Encodings, EveryCutOfAPackedOrUtf16FileIsAnErrorOrRemarked) {
-  for (const std::string& file : {gzip(plain), zstd(plain), utf16(plain, false, true), utf16(plain, true, false)}) {
+  for (const std::string& file : {gzip(plain), zstd(plain), utf16(plain, false, true), utf16(plain, true, true)}) {
     for (std::size_t size = 1; size < file.size(); ++size) {
       const auto read = read_history(file.substr(0, size), {}, "h");
       if (read.ok()) {
@@ -201,13 +200,36 @@ TEST(Encodings, EscapeSequencesAcrossTheBoundariesOfChunksAreTakenAway) {
 
 TEST(Encodings, SmallFilesAndValuesMayHaveMarksOrBeInUtf16) {
   const std::string text = "{\"é\": 1}\n";
-  for (const std::string& file : {text, "\xef\xbb\xbf" + text, utf16(text, false, true), utf16(text, true, true),
-                                  utf16(text, false, false), utf16(text, true, false)}) {
-    EXPECT_EQ(utf8_text(file), text);
+  for (const std::string& file : {text, "\xef\xbb\xbf" + text, utf16(text, false, true), utf16(text, true, true)}) {
+    EXPECT_EQ(decoded_text(file).value(), text);
     EXPECT_EQ(parse_json(file).value(), Value::map({{"é", 1}}));
   }
-  for (const std::string& file : {std::string(), std::string("x"), utf16(text, false, true) + "x"})
-    EXPECT_EQ(utf8_text(file), file);  // what is damaged is for the parser to refuse
+  for (const std::string& file : {std::string(), std::string("x"), std::string("\xe9"), utf16(text, false, false)})
+    EXPECT_EQ(decoded_text(file).value(), file);  // Without a mark it is for the parser to refuse.
+}
+
+TEST(Encodings, Utf16WithoutAMarkIsRefusedWithTheRemedy) {
+  for (const bool big_endian : {false, true}) {
+    EXPECT_EQ(read_history(utf16(plain, big_endian, false), {}, "h").error().to_string(),
+              "h:1:1: error: expected UTF-8, found a zero byte\n  save the file as UTF-8");
+  }
+}
+
+TEST(Encodings, DamagedUtf16IsRefusedAtItsLine) {
+  const std::string start = utf16("\n\n", false, true), high = "\x3d\xd8", low = "\x01\xde";
+  for (const std::string& damage : {std::string("x"), high, low, high + high, low + high}) {
+    EXPECT_EQ(decoded_text(start + damage).error().message, "line 3: expected UTF-16, found half of a character");
+    EXPECT_TRUE(begins_with(read_error(start + damage), "h:3: error: expected UTF-16, found half of a character"));
+  }
+}
+
+TEST(Encodings, ASurrogatePairMaySpanThePiecesOfUtf16) {
+  const std::string pair = "\x3d\xd8\x01\xde";
+  for (std::size_t cut = 0; cut <= pair.size(); ++cut) {
+    Utf16Decoder decoder(std::endian::little);
+    const std::string first = decoder.add(pair.substr(0, cut), false).value();
+    EXPECT_EQ(first + decoder.add(pair.substr(cut), true).value(), "\U0001f601") << cut;
+  }
 }
 
 }  // namespace

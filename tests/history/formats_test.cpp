@@ -86,16 +86,17 @@ TEST(Jsonl, ATornLastLineIsReportedAndItsOperationStaysOpen) {
 TEST(Jsonl, EveryRowOfTheTableOfBadInputHasItsMessage) {
   const auto error = [](std::string_view text) { return read_error(text, {.format = Format::jsonl}); };
   EXPECT_TRUE(begins_with(error(invoke_read + "{\"type\":nul,\"process\":0}\n"),
-                          "h:2:9: error: expected a value, found 'nul,\"process\":0}'; the '{' at column 1 is open\n"
+                          "h:2:12: error: expected JSON, found ',\"process\":0}' (invalid literal)\n"
                           "  {\"type\":nul,\"process\":0}\n"
-                          "          ^\n"));
+                          "             ^\n"));
   EXPECT_TRUE(begins_with(error("{\"type\":\"invoke\",\"value\":[1,2\n"),
-                          "h:1:30: error: expected ',' or ']', found end of line; the '[' at column 26"));
+                          "h:1:30: error: expected JSON, found end of line (unexpected end of input; expected ']')"));
   EXPECT_TRUE(begins_with(error("{\"type\":\"invo\n"),
-                          "h:1:14: error: expected '\"' to close the string that begins at column 9"));
+                          "h:1:14: error: expected JSON, found end of line (invalid string: missing closing quote)"));
+  EXPECT_TRUE(begins_with(error(std::string("{\"a\":1}") + '\0' + "\n"), "h:1:8: error: expected JSON, found '\\x00'"));
   EXPECT_TRUE(begins_with(error("{\"type\":\"\xff\"}\n"), "h:1:10: error: expected UTF-8, found '\\xff'"));
   EXPECT_TRUE(begins_with(error("[1]\n"), "h:1:1: error: expected a JSON object, found '[1]'"));
-  EXPECT_TRUE(begins_with(error(invoke_read + "{} x\n"), "h:2:4: error: expected end of line, found 'x'"));
+  EXPECT_TRUE(begins_with(error(invoke_read + "{} x\n"), "h:2:4: error: expected JSON, found 'x'"));
   EXPECT_TRUE(begins_with(error(line(R"("type":"okay","process":0,"f":"r")")),
                           R"(h:1:9: error: expected a type "invoke", "ok", "fail" or "info", found "okay")"));
   EXPECT_TRUE(begins_with(error(line(R"("process":0,"f":"r")")),

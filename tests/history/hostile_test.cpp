@@ -150,10 +150,9 @@ TEST(Hostile, AMillionDeepNestingIsAnErrorInEveryFormat) {
     EXPECT_FALSE(parse_json(deep).ok());
     EXPECT_FALSE(parse_edn(deep).ok());
   }
-  const std::string message = read_error("{\"value\":" + std::string(1'000'000, '[') + "\n");
-  EXPECT_TRUE(begins_with(
-      message,
-      "h:1:521: error: expected at most 512 levels of nesting, found one more; the outermost '{' is at column 1\n"));
+  const std::string message =
+      read_error("{\"value\":" + std::string(1'000'000, '[') + std::string(1'000'000, ']') + "}\n");
+  EXPECT_TRUE(begins_with(message, "h:1:521: error: expected at most 512 levels of nesting, found one more\n"));
   EXPECT_LT(message.size(), 1000U);
 }
 

@@ -1,6 +1,7 @@
 // Mappings: their language, what they make of each format, the guesses that become entries, and the account of the rest.
 #include <faultline/rng.hpp>
 
+#include "history/bytes/unicode.hpp"
 #include "history/mapping/mapping.hpp"
 #include "support.hpp"
 
@@ -61,7 +62,7 @@ TEST(MappingFiles, AreReadAsEditorsSaveThem) {
     std::string utf16 = "\xff\xfe";
     for (const char c : text) utf16 += {c, '\0'};
     for (const std::string& saved : {text, text + end, "\xef\xbb\xbf" + text, text + "\u00a0", utf16})
-      EXPECT_EQ(mapped::parse_file(saved).value(), expected) << saved;
+      EXPECT_EQ(mapped::parse_file(decoded_text(saved).value()).value(), expected) << saved;
   }
 }
 

@@ -5,8 +5,9 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
+
+#include "history/base/hex.hpp"
 
 namespace faultline::serve {
 
@@ -17,20 +18,7 @@ constexpr int folder_flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
 }  // namespace
 
 std::optional<std::string> decoded_path(std::string_view target) {
-  target = target.substr(0, target.find_first_of("?#"));
-  std::string path;
-  for (std::size_t i = 0; i < target.size(); ++i) {
-    if (target[i] != '%') {
-      path += target[i];
-      continue;
-    }
-    if (target.size() - i < 3) return std::nullopt;
-    unsigned byte = 0;
-    const char* const digits = target.data() + i + 1;
-    if (std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2) return std::nullopt;
-    path += static_cast<char>(byte);
-    i += 2;
-  }
+  std::string path = percent_decoded(target.substr(0, target.find_first_of("?#")));
   if (path.find('\0') != std::string::npos) return std::nullopt;
   return path;
 }

@@ -20,7 +20,7 @@ struct OpenFile {
   std::uint64_t size = 0;
 };
 
-// "/runs/a%20b" without its query, decoded; nothing if an escape is broken or the text holds a NUL.
+// "/runs/a%20b" without its query, decoded; nothing if the text holds a NUL.
 std::optional<std::string> decoded_path(std::string_view target);
 // The parts of a path; nothing if one of them is empty, begins with a dot, or holds a backslash or a control character.
 std::optional<std::vector<std::string>> parts_of(std::string_view path);

@@ -101,7 +101,7 @@ Answer Site::answer(const Question& question) {
     return refused(405, "this site is read-only: GET and HEAD");
   if (question.target.size() > longest_target) return refused(414, "the path is too long");
   const auto path = decoded_path(question.target);
-  if (!path || !path->starts_with('/')) return refused(400, "expected a path with valid escapes");
+  if (!path || !path->starts_with('/')) return refused(400, "expected a path that begins with / and has no %00");
   if (*path == "/") {
     const RunsPage page = render_runs_page();
     Answer answer;

@@ -5,6 +5,8 @@
 
 #include <charconv>
 
+#include "history/base/hex.hpp"
+
 namespace faultline::http {
 namespace {
 
@@ -12,19 +14,6 @@ constexpr std::size_t frame_header_bytes = 5;  // of a message: whether it is co
 
 std::string_view text_at(const std::uint8_t* bytes, std::size_t size) {
   return {reinterpret_cast<const char*>(bytes), size};
-}
-
-std::string percent_decoded(std::string_view text) {
-  std::string decoded;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    unsigned byte = 0;
-    const char* const digits = text.data() + i + 1;
-    const bool is_escape =
-        text[i] == '%' && i + 2 < text.size() && std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2;
-    decoded += is_escape ? static_cast<char>(byte) : text[i];
-    i += is_escape ? 2 : 0;
-  }
-  return decoded;
 }
 
 class Http2Channel final : public GrpcChannel {

@@ -13,12 +13,12 @@
 #include <array>
 #include <ctime>
 #include <filesystem>
-#include <fstream>
 #include <memory>
-#include <sstream>
 #include <vector>
 
 #include <faultline/text.hpp>
+
+#include "history/base/read_bytes.hpp"
 
 namespace faultline::http {
 namespace {
@@ -32,12 +32,11 @@ Error unusable(std::string_view option, const std::string& file, std::string_vie
 
 // Whether it can be read and holds that kind of PEM block; keys have many kinds.
 Result<void> holds(std::string_view option, const std::string& file, std::string_view kind) {
-  std::ifstream in(file, std::ios::binary);
-  const std::string text{std::istreambuf_iterator<char>(in), {}};
-  if (!in.is_open() || text.empty())
-    return unusable(option, file, std::generic_category().message(in.is_open() ? EINVAL : errno),
+  const auto text = read_bytes(file);
+  if (!text)
+    return unusable(option, file, text.error().message(),
                     "name a readable file; a cluster's certificates often belong to root");
-  if (text.find(fmt::format("{}-----", kind)) != std::string::npos) return {};
+  if (text->contains(fmt::format("{}-----", kind))) return {};
   return unusable(option, file, fmt::format("there is no {} in it", kind == "CERTIFICATE" ? "certificate" : "key"),
                   "it must be a PEM file, which begins with -----BEGIN");
 }
@@ -161,10 +160,7 @@ Result<Tls::Context> load_context(const Certificates& files) {
 Result<Tls::Context> Tls::context() const {
   std::string text;
   for (const std::string& file : {files_.cacert, files_.cert, files_.key}) {
-    if (std::error_code ignored; !std::filesystem::is_regular_file(file, ignored)) continue;
-    std::ostringstream content;
-    content << std::ifstream(file, std::ios::binary).rdbuf();
-    text += content.str();
+    if (std::error_code ignored; std::filesystem::is_regular_file(file, ignored)) text += read_bytes(file).value_or("");
   }
   const std::scoped_lock lock(mutex_);
   if (context_ && text == loaded_text_) return context_;

@@ -13,14 +13,13 @@
 #include <cerrno>
 #include <charconv>
 #include <chrono>
-#include <fstream>
-#include <iterator>
 #include <map>
 #include <optional>
 #include <thread>
 
 #include "end_processes.hpp"
 #include "history/base/descriptor.hpp"
+#include "history/base/read_bytes.hpp"
 #include "leftovers_format.hpp"
 #include "local/pidfd.hpp"
 #include "local/procfs.hpp"
@@ -137,8 +136,7 @@ void add_claim(Claims& claims, const std::vector<std::string>& fields) {
 // nullopt: not a journal, or one whose header was never finished; it then claims nothing. A torn last line was an intent that did not
 // return, so nothing was created for it.
 std::optional<Claims> read_claims(const fs::path& file) {
-  std::ifstream in(file, std::ios::binary);
-  const std::string text{std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
+  const std::string text = read_bytes(file).value_or("");
   Claims claims;
   std::map<std::string, std::vector<std::string>> open;
   std::string_view rest = text;

@@ -53,8 +53,7 @@ fs::path parent_of_cgroups() {
   if (!is_v2())
     return fs::exists(v1_root / "cpu.cfs_quota_us", error) || fs::exists(v1_root / "tasks", error) ? v1_root
                                                                                                    : fs::path();
-  std::ifstream in(v2_root / "cgroup.subtree_control");
-  const std::string enabled{std::istreambuf_iterator<char>(in), {}};
+  const std::string enabled = read_proc(v2_root / "cgroup.subtree_control");
   if (enabled.find("cpu") == std::string::npos || ::access(v2_root.c_str(), W_OK) != 0) return {};
   return v2_root;
 }

@@ -13,6 +13,7 @@
 #include <faultline/text.hpp>
 
 #include "history/base/base64.hpp"
+#include "history/base/hex.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::live {
@@ -48,19 +49,6 @@ void find_escaped(std::string_view text, std::string_view secret, Secrets::Place
   for (std::size_t at = text.find(secret.front()); at != text.npos; at = text.find(secret.front(), at + 1)) {
     if (const std::size_t end = end_of_escaped(text, at, secret); end != text.npos) places.emplace(at, end);
   }
-}
-
-std::string with_percent_escapes(std::string_view secret, std::string_view kept, bool in_upper_case) {
-  std::string encoded;
-  for (const char c : secret) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (std::isalnum(byte) != 0 || kept.find(c) != std::string_view::npos) {
-      encoded += c;
-    } else {
-      encoded += in_upper_case ? fmt::format("%{:02X}", byte) : fmt::format("%{:02x}", byte);
-    }
-  }
-  return encoded;
 }
 
 // The Base64 digits that depend on the secret alone, when it begins `offset` bytes into the encoded text.
@@ -121,7 +109,7 @@ void Secrets::add(std::string_view secret) {
   for (const char quote : {'\0', '"', '\''}) add_form(escape_controls(secret, quote), shortest_secret);
   for (const std::string_view kept : {"", "-._~", "-._~/", "-._*", "-._~!*'()"}) {
     for (const bool in_upper_case : {true, false})
-      add_form(with_percent_escapes(secret, kept, in_upper_case), shortest_secret);
+      add_form(percent_encoded(secret, kept, in_upper_case), shortest_secret);
   }
   for (std::size_t offset = 0; offset < 3; ++offset) add_form(base64_digits_of(secret, offset), shortest_base64);
   const std::string in_ascii = nlohmann::json(secret).dump(-1, ' ', true, nlohmann::json::error_handler_t::replace);

@@ -10,6 +10,7 @@
 #include "adapters/live/clock/seccomp.hpp"
 #include "adapters/live/leftovers/mounts.hpp"
 #include "history/base/descriptor.hpp"
+#include "history/base/hex.hpp"
 #include "wire/disk_json.hpp"
 
 namespace faultline::live::agent {

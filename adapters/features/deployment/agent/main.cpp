@@ -17,12 +17,11 @@
 
 #include <charconv>
 #include <cstdio>
-#include <fstream>
-#include <iterator>
 #include <map>
 #include <string>
 #include <string_view>
 
+#include "history/base/read_bytes.hpp"
 #include "history/base/sha256.hpp"
 #include "relay.hpp"
 #include "sweep.hpp"
@@ -39,10 +38,9 @@ int fail(const Error& error) {
 }
 
 int checksum(const fs::path& file) {
-  std::ifstream in(file, std::ios::binary);
-  if (!in) return fail(Error::environment("cannot read " + file.string()));
-  const std::string bytes{std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
-  fmt::print("{}\n", hexadecimal(sha256(bytes)));
+  const auto bytes = read_bytes(file);
+  if (!bytes) return fail(Error::environment("cannot read " + file.string()));
+  fmt::print("{}\n", hexadecimal(sha256(*bytes)));
   return 0;
 }
 

@@ -15,10 +15,10 @@
 #include "adapters/live/local/procfs.hpp"
 #include "deployment.hpp"
 #include "history/base/descriptor.hpp"
+#include "history/base/hex.hpp"
 #include "service/sockets.hpp"
 #include "tenancy.hpp"
 #include "wire/clock_json.hpp"
-#include "wire/hex.hpp"
 
 namespace faultline::live::agent {
 namespace {

@@ -3,8 +3,8 @@
 #include <thread>
 
 #include "adapters/live/local/ports.hpp"
+#include "history/base/hex.hpp"
 #include "node_survey.hpp"
-#include "wire/hex.hpp"
 
 namespace faultline::live::agent {
 namespace {

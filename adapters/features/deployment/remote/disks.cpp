@@ -2,6 +2,7 @@
 #include <faultline/text.hpp>
 
 #include "adapters/features/deployment/agent/wire/disk_json.hpp"
+#include "history/base/hex.hpp"
 #include "machines.hpp"
 
 namespace faultline::live::remote {
@@ -67,13 +68,13 @@ void RemoteDisk::forget() { (void)ask(node_, "forget").ok(); }
 std::optional<std::filesystem::path> RemoteFiles::pick(const std::string& glob, pid_t, Rng& rng) {
   const auto reply = ask(node_, "pick", {{"glob", glob}, {"seed", rng.next()}});
   if (!reply || !reply.value().contains("file") || !reply.value()["file"].is_string()) return std::nullopt;
-  return agent::from_hex(reply.value()["file"].get<std::string>());
+  return from_hex(reply.value()["file"].get<std::string>());
 }
 
 Result<std::vector<FileEdit>> RemoteFiles::rot(const RotSpec& plan, const std::filesystem::path& file, Rng& rng) {
   const auto reply =
       ask(node_, "rot",
-          {{"file", agent::to_hex(file.string())}, {"cuts", plan.cuts}, {"amount", plan.amount}, {"seed", rng.next()}});
+          {{"file", to_hex(file.string())}, {"cuts", plan.cuts}, {"amount", plan.amount}, {"seed", rng.next()}});
   if (!reply) return reply.error();
   std::vector<FileEdit> edits;
   for (const Json& one : reply.value().value("edits", Json::array())) {

@@ -5,12 +5,11 @@
 #include <algorithm>
 #include <cctype>
 #include <cstdlib>
-#include <fstream>
-#include <iterator>
 
 #include <faultline/formats.hpp>
 #include <faultline/text.hpp>
 
+#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/toml_table.hpp"
 
 namespace faultline::live::remote {
@@ -205,18 +204,19 @@ class InventoryReader {
 Result<Inventory> parse_inventory(const std::string& text, const fs::path& file) {
   TomlProblems problems;
   return problems.collect(file.string(), [&]() -> Result<Inventory> {
-    const toml::table top = parse_toml(utf8_text(text), file.string());
+    const toml::table top = parse_toml(text, file.string());
     return InventoryReader(file).read({&top, problems});
   });
 }
 
 Result<Inventory> read_inventory(const fs::path& file) {
-  std::ifstream in(file, std::ios::binary);
-  if (!in) {
+  const auto text = read_file(file);
+  if (!text && text.error().kind == ErrorKind::bad_input) return text.error();
+  if (!text) {
     return Error::bad_input(fmt::format("{}: no such inventory, or it cannot be read", file.string()),
                             "--inventory names a TOML file with [nodes.NAME] tables");
   }
-  return parse_inventory({std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()}, file);
+  return parse_inventory(text.value(), file);
 }
 
 std::string fill_in(const std::string& text, const InventoryNode& node) {

@@ -5,8 +5,8 @@
 #include <thread>
 
 #include "adapters/features/deployment/agent/wire/clock_json.hpp"
-#include "adapters/features/deployment/agent/wire/hex.hpp"
 #include "adapters/live/local/spawn.hpp"
+#include "history/base/hex.hpp"
 #include "machines.hpp"
 
 namespace faultline::live::remote {
@@ -158,7 +158,7 @@ std::string RemoteDaemon::log_tail(std::size_t lines) const {
 LogChunk RemoteDaemon::read_log(std::uint64_t offset, bool to_end) const {
   if (!node_.declared) return {.text = {}, .end = offset};
   const auto reply = node_.link.ask({{"do", "read_log"}, {"offset", offset}, {"to_end", to_end}});
-  auto text = reply ? agent::from_hex(reply.value().value("hex", "")) : std::nullopt;
+  auto text = reply ? from_hex(reply.value().value("hex", "")) : std::nullopt;
   if (!text) return {.text = {}, .end = offset};
   return {.text = masked(std::move(*text), node_.link.node().secrets),
           .end = reply.value().value("end", offset),

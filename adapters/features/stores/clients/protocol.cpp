@@ -12,6 +12,7 @@
 #include "adapters/description/pattern.hpp"
 #include "adapters/etcd/codec/text.hpp"
 #include "history/base/base64.hpp"
+#include "history/base/hex.hpp"
 #include "history/base/lower_case.hpp"
 #include "history/base/phrases.hpp"
 #include "history/unreadable_reply.hpp"
@@ -25,15 +26,6 @@ namespace {
 constexpr std::size_t longest_error = 200;
 
 std::string plain_text(const Value& value) { return value.is_string() ? std::string(value.as_text()) : to_json(value); }
-
-std::string percent_encoded(std::string_view text) {
-  std::string out;
-  for (const unsigned char c : text) {
-    const bool is_plain = std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.' || c == ':';
-    out += is_plain ? std::string(1, static_cast<char>(c)) : fmt::format("%{:02X}", c);
-  }
-  return out;
-}
 
 using Arguments = std::map<std::string, Value>;
 
@@ -257,7 +249,7 @@ std::string text_request_of(const Mapping& mapping, const Question& question, Te
 HttpRequest request_of(const Mapping& mapping, const Question& question, Texts values) {
   const Arguments arguments = add_arguments(question, values);
   Texts in_path;
-  for (const std::string& name : placeholders_in(mapping.path)) in_path[name] = percent_encoded(values[name]);
+  for (const std::string& name : placeholders_in(mapping.path)) in_path[name] = percent_encoded(values[name], "-_.:");
   const std::string body =
       mapping.json.is_null() ? filled(mapping.body, values) : to_json(filled_json(mapping.json, arguments, values));
   HttpRequest request{.method = mapping.method, .path = filled(mapping.path, in_path)};

@@ -11,7 +11,7 @@
 #include <faultline/live/file_rot.hpp>
 #include <nlohmann/json.hpp>
 
-#include "hex.hpp"
+#include "history/base/hex.hpp"
 
 namespace faultline::live::agent {
 

@@ -4,17 +4,16 @@
 #include <sys/random.h>
 
 #include <array>
-#include <fstream>
-#include <iterator>
 
 #include <faultline/live/leftovers.hpp>
 #include <faultline/live/logins.hpp>
 #include <faultline/text.hpp>
 
-#include "adapters/features/deployment/agent/wire/hex.hpp"
 #include "adapters/live/local/procfs.hpp"
 #include "architecture.hpp"
+#include "history/base/hex.hpp"
 #include "history/base/phrases.hpp"
+#include "history/base/read_bytes.hpp"
 #include "history/base/sha256.hpp"
 #include "sidecar/sidecar.hpp"
 
@@ -39,11 +38,6 @@ std::uint64_t random_seed() {
   return seed;
 }
 
-std::string read_whole(const fs::path& file) {
-  std::ifstream in(file, std::ios::binary);
-  return {std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
-}
-
 std::string last_line(std::string text) {
   while (!text.empty() && text.back() == '\n') text.pop_back();
   return text.substr(text.rfind('\n') + 1);
@@ -58,7 +52,7 @@ std::string shell_quoted(const std::string& text) {
 }
 
 Result<AgentProgram> agent_at(const fs::path& file) {
-  const std::string bytes = read_whole(file);
+  const std::string bytes = read_bytes(file).value_or("");
   if (bytes.empty()) {
     return Error::environment("there is no program " + file.string(),
                               "build it: faultline-agent is part of every build and installation");
@@ -252,7 +246,7 @@ Result<void> NodeLink::send_program(const fs::path& local, const std::string& th
       fmt::format(
           R"(p={0}.$$.part; cat >"$p" && chmod 755 "$p" && mv -f "$p" {0} || {{ rm -f "$p"; cat >/dev/null; exit 1; }})",
           shell_quoted(there)),
-      read_whole(local)));
+      read_bytes(local).value_or("")));
 }
 
 std::string NodeLink::agent_command(const std::string& arguments) const {
@@ -427,7 +421,7 @@ Result<void> NodeLink::fetch(const std::string& folder, const std::vector<std::s
     for (std::uint64_t at = size - std::min(size, longest_log); at < size; at += 1 << 20) {
       const auto part = ask({{"do", "read"}, {"file", file}, {"offset", at}});
       if (!part) return part.error();
-      text += agent::from_hex(part.value().value("hex", "")).value_or("");
+      text += from_hex(part.value().value("hex", "")).value_or("");
     }
     const fs::path local = to / fs::path(file).filename();
     std::ofstream out(local, std::ios::binary);

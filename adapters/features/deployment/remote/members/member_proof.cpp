@@ -6,9 +6,9 @@
 
 #include <fmt/format.h>
 
-#include "adapters/features/deployment/agent/wire/hex.hpp"
 #include "adapters/live/local/ports.hpp"
 #include "adapters/live/repeating.hpp"
+#include "history/base/hex.hpp"
 
 namespace faultline::live::remote {
 namespace {
@@ -42,8 +42,8 @@ void relay_connection(NodeLink& link, const Descriptor& socket, const std::stop_
     const auto size = ::recv(socket.get(), bytes.data(), bytes.size(), MSG_DONTWAIT);
     if (size == 0 || (size < 0 && errno != EAGAIN)) return;
     const std::string_view request(bytes.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
-    const auto reply = link.ask({{"do", "relay"}, {"hex", agent::to_hex(request)}, {"is_new", is_new}});
-    const auto answer = reply ? agent::from_hex(reply.value().value("hex", "")) : std::nullopt;
+    const auto reply = link.ask({{"do", "relay"}, {"hex", to_hex(request)}, {"is_new", is_new}});
+    const auto answer = reply ? from_hex(reply.value().value("hex", "")) : std::nullopt;
     if (!answer || ::send(socket.get(), answer->data(), answer->size(), MSG_NOSIGNAL) < 0) return;
   }
 }

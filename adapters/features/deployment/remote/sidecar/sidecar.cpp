@@ -4,8 +4,8 @@
 
 #include <faultline/live/daemon.hpp>
 
-#include "adapters/features/deployment/agent/wire/hex.hpp"
 #include "adapters/live/local/spawn.hpp"
+#include "history/base/hex.hpp"
 
 namespace faultline::live::remote {
 
@@ -60,7 +60,7 @@ Result<Json> Sidecar::exchange(const Json& request, Duration limit) {
   if (what == "log_tail") return Json{{"text", tail_of(log_, request.at("lines"))}};
   if (what == "read_log") {
     const LogChunk chunk = lines_from(log_, request.at("offset"), request.at("to_end"));
-    return Json{{"hex", agent::to_hex(chunk.text)}, {"end", chunk.end}, {"more", chunk.has_more}};
+    return Json{{"hex", to_hex(chunk.text)}, {"end", chunk.end}, {"more", chunk.has_more}};
   }
   if (exit_ && what == "start") return Json{{"error", "the member is down, and faultline did not stop it"}};
   auto reply = ask_agent(request, limit);

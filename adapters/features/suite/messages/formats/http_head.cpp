@@ -1,8 +1,10 @@
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/version.hpp>
 
+#include <algorithm>
 #include <charconv>
 
+#include "history/base/hex.hpp"
 #include "history/base/phrases.hpp"
 #include "http.hpp"
 
@@ -60,17 +62,6 @@ class HeadParser final : public beast::http::basic_parser<IsRequest> {
   HttpHead head_;
 };
 
-std::string percent_decoded(std::string_view text) {
-  std::string bytes;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    auto byte = static_cast<std::uint8_t>(text[at] == '+' ? ' ' : text[at]);
-    const char* const digits = text.data() + at + 1;
-    if (byte == '%' && at + 2 < text.size()) at += std::from_chars(digits, digits + 2, byte, 16).ptr - digits;
-    bytes += static_cast<char>(byte);
-  }
-  return bytes;
-}
-
 Value parameter_value(const std::string& text) {
   if (text == "true" || text == "false") return text == "true";
   std::int64_t number = 0;
@@ -88,7 +79,8 @@ HttpHead parse_http_head(bool is_request, std::string_view text) {
 Value query_parameters(std::string_view query) {
   if (query.empty()) return {};
   std::vector<Value::Entry> parameters;
-  for (const std::string& pair : split(query, '&')) {
+  for (std::string& pair : split(query, '&')) {
+    std::ranges::replace(pair, '+', ' ');
     const std::size_t mark = pair.find('=');
     const std::string value = mark == std::string::npos ? "" : percent_decoded(pair.substr(mark + 1));
     parameters.emplace_back(text_of_bytes(percent_decoded(pair.substr(0, mark))), parameter_value(value));
