@@ -59,7 +59,6 @@ endif()
 faultline_find_boost(${needed})
 find_package(tomlplusplus ${needed})
 if(FAULTLINE_PARTS STREQUAL "all")
-  find_package(CLI11 REQUIRED)
   find_package(OpenSSL REQUIRED)
   # The heap of what simulates: with glibc's a long simulation gets slower as it goes on (docs/results/benchmarks.md). Sanitizers bring their own.
   if(NOT FAULTLINE_SANITIZE)

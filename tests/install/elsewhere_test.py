@@ -95,7 +95,7 @@ class Elsewhere(AsAUser):
         self.assertEqual(levels('-DCMAKE_BUILD_TYPE=Debug'), [])
 
     def test_another_project_builds_only_the_libraries_that_it_links(self):
-        without = ' '.join(f'-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON' for name in ('Boost', 'OpenSSL', 'libssh', 'GTest', 'CLI11'))
+        without = ' '.join(f'-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON' for name in ('Boost', 'OpenSSL', 'libssh', 'GTest'))
         self.sh(f'cmake -S {ROOT}/tests/install/consumer -B b -G Ninja -DFROM_GIT=x -DFETCHCONTENT_SOURCE_DIR_FAULTLINE={ROOT} {without}')
         self.expect('ninja -C b -j 2; b/consumer', 0, 'invalid .*read')
         built = self.sh("find b -name '*.a' -printf '%f\\n' | sort").split()

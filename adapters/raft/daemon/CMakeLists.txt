@@ -1,11 +1,10 @@
-# CLI11 takes long to optimise, and runs once. Optimising the rest as one batch would take too much memory.
+# Optimising all of it as one batch would take too much memory.
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Quick")
-  set_source_files_properties(settings.cpp PROPERTIES COMPILE_OPTIONS $<${FAULTLINE_CHOOSES_LEVELS}:-Og> SKIP_PRECOMPILE_HEADERS ON)
-  set(second_batch events.cpp+metrics.cpp+node.cpp)
+  set(second_batch events.cpp+metrics.cpp+node.cpp+settings.cpp)
 endif()
 # raftd: the reference target. Its room is a library, so that tests reach the parts.
 faultline_room(raft_daemon ASIO EXCEPT main.cpp APART ${second_batch}
-               DEPENDS raft_host raft_gateway live PRIVATE fmt::fmt nlohmann_json::nlohmann_json CLI11::CLI11)
+               DEPENDS raft_host raft_gateway live PRIVATE fmt::fmt nlohmann_json::nlohmann_json)
 faultline_program(raftd main.cpp FIRST raft_core raft_kv raft_storage raft_host raft_gateway DEPENDS raft_daemon PRIVATE fmt::fmt)
 # raftd is uploaded to hosts that have only the C library. It brings the C++ library and the part of fmt that it calls, and
 # drops the libraries that it only inherits.

@@ -1,12 +1,14 @@
 #include "settings.hpp"
 
 #include <fmt/format.h>
+#include <getopt.h>
 
-#include <CLI/CLI.hpp>
-
+#include <algorithm>
 #include <charconv>
 
 #include "history/base/fnv.hpp"
+#include "history/base/parse_number.hpp"
+#include "history/base/phrases.hpp"
 
 namespace faultline::raft::daemon {
 namespace {
@@ -30,12 +32,77 @@ Result<HostPort> parse_host_port(const std::string& text) {
   return address;
 }
 
-// The texts as given, before they mean something.
-struct Given {
-  std::uint64_t id = 0;
-  std::string cluster, listen, peer_listen, data, events, dump;
-  std::string election_timeout = "1s", heartbeat = "100ms", reads = "index", fsync = "always", pre_vote = "on";
+struct Flag {
+  const char* name;
+  std::string_view value;  // a placeholder, or the choices between '|'; empty if it takes none
+  std::string_view help;
+  std::string_view preset = {};
 };
+constexpr Flag flags[] = {
+    {"id", "N", "this node's number, as in --cluster"},
+    {"cluster", "1=HOST:PORT,2=HOST:PORT,…",
+     "where each node listens for its peers, and after a / for its clients; the same on every node"},
+    {"token", "NAME", "the cluster's name: nodes of other clusters are refused", "raftd"},
+    {"join", "", "start empty, to be added to a running cluster; --cluster names its members and this node"},
+    {"listen", "HOST:PORT", "the address for clients"},
+    {"peer-listen", "HOST:PORT", "the address for peers, if it differs from --cluster's"},
+    {"data", "DIR", "the directory of log and snapshots"},
+    {"events", "FILE", "file for the event log, as JSON lines (default: stdout)"},
+    {"election-timeout", "DURATION", "time without a leader before an election", "1s"},
+    {"heartbeat", "DURATION", "time between a leader's heartbeats", "100ms"},
+    {"reads", "index|lease|local",
+     "index: confirmed by a majority; lease: correct only if the clocks are; local: unconfirmed, and may be stale",
+     "index"},
+    {"max-clock-drift", "SHARE", "for lease reads: 0.01 says no clock is more than 1 % fast or slow"},
+    {"fsync", "always|off", "off: survives kill -9, not power loss", "always"},
+    {"prevote", "on|off", "ask for votes before starting an election", "on"},
+    {"snapshot-entries", "N",
+     "applied entries between two snapshots, or more until they are as large as the last snapshot; 0: never", "10000"},
+    {"version", "", "print the version"},
+    {"help", "", "print this help"},
+};
+
+std::string help_text() {
+  std::string text =
+      "raftd: a replicated key-value store that speaks etcd's v3 JSON gateway. For test networks only.\n\n"
+      "usage: raftd --id N --cluster MEMBERS --data DIR [OPTIONS]\n"
+      "       raftd dump FILE    print a .wal or .snap file, record by record\n\n";
+  for (const Flag& flag : flags) {
+    const std::string preset = flag.preset.empty() ? "" : fmt::format(" (default: {})", flag.preset);
+    text += fmt::format("  --{} {}\n      {}{}\n", flag.name, flag.value, flag.help, preset);
+  }
+  return text;
+}
+
+// The text of every flag by its name, before it means something. It is "on" for a flag that takes no value.
+using Given = std::map<std::string_view, std::string>;
+
+Error bad_usage(std::string message) { return Error::bad_input(std::move(message), "see raftd --help"); }
+
+Result<Given> read_flags(int argc, char** argv) {
+  Given given;
+  std::vector<option> options;
+  for (const Flag& flag : flags) {
+    given[flag.name] = flag.preset;
+    options.push_back({flag.name, flag.value.empty() ? no_argument : required_argument, nullptr, 0});
+  }
+  options.emplace_back();
+  while (optind < argc) {
+    const std::string_view word = argv[optind], typed = word.substr(0, word.find('='));
+    int index = 0;
+    const int found = ::getopt_long(argc, argv, "+:h", options.data(), &index);
+    if (found == 'h') return Given{{"help", "on"}};
+    if (found == ':') return bad_usage(fmt::format("{} needs a value", word));
+    const Flag& flag = flags[index];
+    // getopt_long accepts abbreviations, which a new flag could make ambiguous.
+    if (found != 0 || typed.substr(2) != flag.name) return bad_usage(fmt::format("unknown argument '{}'", word));
+    const std::string value = flag.value.empty() ? "on" : optarg;
+    if (flag.value.contains('|') && !std::ranges::contains(split(flag.value, '|'), value))
+      return bad_usage(fmt::format("{} cannot be '{}', only {}", typed, value, flag.value));
+    given[flag.name] = value;
+  }
+  return given;
+}
 
 Result<void> read_cluster(const std::string& text, Settings& settings) {
   for (std::size_t at = 0; at <= text.size();) {
@@ -58,9 +125,9 @@ Result<void> read_cluster(const std::string& text, Settings& settings) {
 }
 
 Result<void> read_times(const Given& given, Settings& settings) {
-  const auto election = parse_duration(given.election_timeout);
+  const auto election = parse_duration(given.at("election-timeout"));
   if (!election) return Error::bad_input("--election-timeout: " + election.error().message, election.error().remedy);
-  const auto heartbeat = parse_duration(given.heartbeat);
+  const auto heartbeat = parse_duration(given.at("heartbeat"));
   if (!heartbeat) return Error::bad_input("--heartbeat: " + heartbeat.error().message, heartbeat.error().remedy);
   settings.election_timeout = election.value();
   settings.heartbeat = heartbeat.value();
@@ -79,11 +146,16 @@ Result<void> read_times(const Given& given, Settings& settings) {
 }
 
 Result<void> read_modes(const Given& given, Settings& settings) {
-  settings.reads = given.reads == "index"   ? ReadMode::index
-                   : given.reads == "lease" ? ReadMode::lease
-                                            : ReadMode::local;
-  settings.fsync = given.fsync == "always";
-  settings.pre_vote = given.pre_vote == "on";
+  settings.reads = given.at("reads") == "index"   ? ReadMode::index
+                   : given.at("reads") == "lease" ? ReadMode::lease
+                                                  : ReadMode::local;
+  settings.fsync = given.at("fsync") == "always";
+  settings.pre_vote = given.at("prevote") == "on";
+  if (const std::string& text = given.at("max-clock-drift"); !text.empty()) {
+    settings.max_clock_drift = parse_number<double>(text);
+    const double drift = settings.max_clock_drift.value_or(-1);
+    if (!(drift >= 0 && drift <= 0.999)) return bad_usage("--max-clock-drift must be a number from 0 to 0.999");
+  }
   if (settings.reads == ReadMode::lease && !settings.max_clock_drift) {
     return Error::bad_input("--reads=lease relies on the clocks: it needs --max-clock-drift",
                             "e.g. --max-clock-drift 0.01, if no clock is more than 1 % fast or slow");
@@ -97,25 +169,34 @@ Result<void> read_modes(const Given& given, Settings& settings) {
 }
 
 Result<void> interpret(const Given& given, Settings& settings) {
-  settings.id = {given.id};
-  settings.data = given.data;
-  settings.events = given.events;
-  if (auto read = read_cluster(given.cluster, settings); !read) return read;
-  const auto self = settings.cluster.find(given.id);
+  for (const char* name : {"id", "cluster", "data"}) {
+    if (given.at(name).empty()) return bad_usage(fmt::format("--{} is missing", name));
+  }
+  const std::uint64_t id = parse_number<std::uint64_t>(given.at("id")).value_or(0);
+  if (id == 0) return bad_usage("--id must be a positive number");
+  const auto snapshot_entries = parse_number<std::uint64_t>(given.at("snapshot-entries"));
+  if (!snapshot_entries) return bad_usage("--snapshot-entries must be a number");
+  settings.id = {id};
+  settings.snapshot_entries = *snapshot_entries;
+  settings.token = given.at("token");
+  settings.join = given.at("join") == "on";
+  settings.data = given.at("data");
+  settings.events = given.at("events");
+  if (auto read = read_cluster(given.at("cluster"), settings); !read) return read;
+  const auto self = settings.cluster.find(id);
   if (self == settings.cluster.end()) {
-    return Error::bad_input(fmt::format("--cluster does not name node {} itself", given.id),
-                            "give every node the same list");
+    return Error::bad_input(fmt::format("--cluster does not name node {} itself", id), "give every node the same list");
   }
   settings.peer_listen = self->second.peer;
-  const std::pair<const std::string*, HostPort*> listeners[] = {{&given.listen, &settings.listen},
-                                                                {&given.peer_listen, &settings.peer_listen}};
+  const std::pair<const std::string*, HostPort*> listeners[] = {{&given.at("listen"), &settings.listen},
+                                                                {&given.at("peer-listen"), &settings.peer_listen}};
   for (const auto& [text, address] : listeners) {
     if (text->empty()) continue;
     auto parsed = parse_host_port(*text);
     if (!parsed) return parsed.error();
     *address = parsed.value();
   }
-  if (given.listen.empty()) {
+  if (given.at("listen").empty()) {
     if (!self->second.client) {
       return Error::bad_input("no address for clients is given", "give --listen HOST:PORT");
     }
@@ -153,60 +234,19 @@ Result<MemberAddress> parse_member_address(const std::string& text) {
   return address;
 }
 
-std::variant<Settings, Ending> read_settings(int argc, const char* const* argv) {
+std::variant<Settings, Ending> read_settings(int argc, char** argv) {
   Settings settings;
-  Given given;
-  CLI::App app("raftd: a replicated key-value store that speaks etcd's v3 JSON gateway. For test networks only.",
-               "raftd");
-  app.set_version_flag("--version", version);
-  auto* dump = app.add_subcommand("dump", "print a log segment or a snapshot, record by record");
-  dump->add_option("FILE", given.dump, "a .wal or .snap file")->required();
-  app.add_option("--id", given.id, "this node's number, as in --cluster");
-  app.add_option("--cluster", given.cluster,
-                 "1=HOST:PORT,2=HOST:PORT,…: where each node listens for its peers, and after a / for its clients; the "
-                 "same on every node");
-  app.add_option("--token", settings.token, "the cluster's name: nodes of other clusters are refused")
-      ->capture_default_str();
-  app.add_flag("--join", settings.join,
-               "start empty, to be added to a running cluster; --cluster names its members and this node");
-  app.add_option("--listen", given.listen, "HOST:PORT for clients");
-  app.add_option("--peer-listen", given.peer_listen, "HOST:PORT for peers, if it differs from --cluster's");
-  app.add_option("--data", given.data, "the directory of log and snapshots");
-  app.add_option("--events", given.events, "file for the event log, as JSON lines (default: stdout)");
-  app.add_option("--election-timeout", given.election_timeout)->capture_default_str();
-  app.add_option("--heartbeat", given.heartbeat)->capture_default_str();
-  app.add_option(
-         "--reads", given.reads,
-         "index: confirmed by a majority; lease: correct only if the clocks are; local: unconfirmed, and may be stale")
-      ->check(CLI::IsMember({"index", "lease", "local"}))
-      ->capture_default_str();
-  app.add_option("--max-clock-drift", settings.max_clock_drift,
-                 "for lease reads: 0.01 says no clock is more than 1 % fast or slow")
-      ->check(CLI::Range(0.0, 0.999));
-  app.add_option("--fsync", given.fsync, "off: survives kill -9, not power loss")
-      ->check(CLI::IsMember({"always", "off"}))
-      ->capture_default_str();
-  app.add_option("--prevote", given.pre_vote)->check(CLI::IsMember({"on", "off"}))->capture_default_str();
-  app.add_option(
-         "--snapshot-entries", settings.snapshot_entries,
-         "applied entries between two snapshots, or more until they are as large as the last snapshot; 0: never")
-      ->capture_default_str();
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::Success& done) {
-    return Ending{0, done.get_name() == "CallForVersion" ? std::string(version) + "\n" : app.help()};
-  } catch (const CLI::ParseError& error) {
-    return Ending{64, fmt::format("raftd: {}\n  see raftd --help\n", error.what())};
-  }
-  if (dump->parsed()) {
-    settings.dump = given.dump;
+  const auto refusal = [](const Error& error) { return Ending{64, "raftd: " + error.to_string() + "\n"}; };
+  if (argc > 1 && std::string_view(argv[1]) == "dump") {
+    if (argc != 3 || argv[2][0] == '-') return refusal(bad_usage("dump takes one .wal or .snap file"));
+    settings.dump = argv[2];
     return settings;
   }
-  for (const auto& [name, missing] : {std::pair{"--id", given.id == 0}, std::pair{"--cluster", given.cluster.empty()},
-                                      std::pair{"--data", given.data.empty()}}) {
-    if (missing) return Ending{64, fmt::format("raftd: {} is missing\n  see raftd --help\n", name)};
-  }
-  if (auto read = interpret(given, settings); !read) return Ending{64, "raftd: " + read.error().to_string() + "\n"};
+  const auto given = read_flags(argc, argv);
+  if (!given) return refusal(given.error());
+  if (given.value().at("help") == "on") return Ending{0, help_text()};
+  if (given.value().at("version") == "on") return Ending{0, std::string(version) + "\n"};
+  if (auto read = interpret(given.value(), settings); !read) return refusal(read.error());
   return settings;
 }
 

@@ -56,7 +56,7 @@ struct Ending {
   int exit_code = 0;
   std::string text;
 };
-std::variant<Settings, Ending> read_settings(int argc, const char* const* argv);
+std::variant<Settings, Ending> read_settings(int argc, char** argv);
 
 // Names the cluster on disk and in frames.
 std::uint64_t cluster_id(const Settings& settings);

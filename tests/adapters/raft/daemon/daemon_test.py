@@ -165,6 +165,11 @@ class Options(unittest.TestCase):
                            (('--reads', 'lease'), 'needs --max-clock-drift'),
                            (('--reads', 'dirty'), 'dirty'),
                            (('--fsync', 'perhaps'), 'perhaps'),
+                           (('--heart', '10ms'), "unknown argument '--heart'"),
+                           (('stray',), "unknown argument 'stray'"),
+                           (('--token',), '--token needs a value'),
+                           (('--max-clock-drift=nan',), 'from 0 to 0.999'),
+                           (('--snapshot-entries', '-1'), 'must be a number'),
                            (('--election-timeout', 'soon'), '--election-timeout')):
             code, said = refused(*base, *flags)
             self.assertEqual(code, 64, flags)
