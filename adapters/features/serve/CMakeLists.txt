@@ -1,2 +1,5 @@
 find_package(ZLIB REQUIRED)
-faultline_room(serve FEATURE ASIO WAITS DEPENDS cli_check live PRIVATE fmt::fmt nlohmann_json::nlohmann_json ZLIB::ZLIB)
+find_path(MINIZIP_INCLUDE_DIR minizip/zip.h REQUIRED)
+find_library(MINIZIP_LIBRARY minizip REQUIRED)
+faultline_room(serve FEATURE ASIO WAITS DEPENDS cli_check live PRIVATE fmt::fmt nlohmann_json::nlohmann_json ${MINIZIP_LIBRARY} ZLIB::ZLIB)
+target_include_directories(faultline_serve SYSTEM PRIVATE ${MINIZIP_INCLUDE_DIR})

@@ -1,6 +1,8 @@
 #include "zip.hpp"
 
 #include <dirent.h>
+#include <minizip/zip.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <zlib.h>
 
@@ -8,6 +10,7 @@
 #include <memory>
 
 #include "files.hpp"
+#include "history/base/read_bytes.hpp"
 
 namespace faultline::serve {
 
@@ -15,76 +18,19 @@ namespace {
 
 constexpr std::size_t most_files = 10'000;
 constexpr std::size_t deepest_packed = 8;
-constexpr std::uint32_t deflated = 8;
-constexpr std::uint32_t version = 20;
-constexpr std::uint32_t utf8_names = 1U << 11U;
-constexpr std::uint32_t midnight_1980 = 0x0021'0000;  // the least a ZIP can say; times of the files are in them
 
-void append(std::string& out, std::uint32_t n, int bytes) {
-  for (int i = 0; i < bytes; ++i) out += static_cast<char>(n >> (8 * i) & 0xff);
+bool add_to_zip(zipFile zip, const std::string& name, const std::string& bytes) {
+  constexpr int memory_level = 8;
+  constexpr uLong utf8_names = 1U << 11U;
+  zip_fileinfo info{};  // The date is the least that a ZIP can say; times of the files are in them.
+  info.tmz_date.tm_year = 1980;
+  info.tmz_date.tm_mday = 1;
+  const int opened =
+      zipOpenNewFileInZip4(zip, name.c_str(), &info, nullptr, 0, nullptr, 0, nullptr, Z_DEFLATED, Z_BEST_SPEED, 0,
+                           -MAX_WBITS, memory_level, Z_DEFAULT_STRATEGY, nullptr, 0, 0, utf8_names);
+  return opened == ZIP_OK && zipWriteInFileInZip(zip, bytes.data(), static_cast<unsigned>(bytes.size())) == ZIP_OK &&
+         zipCloseFileInZip(zip) == ZIP_OK;
 }
-
-std::string deflate_bytes(const std::string& bytes) {
-  z_stream stream{};
-  if (deflateInit2(&stream, Z_BEST_SPEED, Z_DEFLATED, -MAX_WBITS, 8, Z_DEFAULT_STRATEGY) != Z_OK) return {};
-  std::string out(deflateBound(&stream, bytes.size()), '\0');
-  std::string in = bytes;
-  stream.next_in = reinterpret_cast<Bytef*>(in.data());
-  stream.avail_in = static_cast<uInt>(in.size());
-  stream.next_out = reinterpret_cast<Bytef*>(out.data());
-  stream.avail_out = static_cast<uInt>(out.size());
-  deflate(&stream, Z_FINISH);
-  out.resize(stream.total_out);
-  deflateEnd(&stream);
-  return out;
-}
-
-class Archive {
- public:
-  void add(const std::string& name, const std::string& bytes) {
-    const auto crc = static_cast<std::uint32_t>(
-        crc32(0, reinterpret_cast<const Bytef*>(bytes.data()), static_cast<uInt>(bytes.size())));
-    const std::string packed = deflate_bytes(bytes);
-    std::string common;
-    append(common, version, 2);
-    append(common, utf8_names, 2);
-    append(common, deflated, 2);
-    append(common, midnight_1980, 4);
-    append(common, crc, 4);
-    append(common, static_cast<std::uint32_t>(packed.size()), 4);
-    append(common, static_cast<std::uint32_t>(bytes.size()), 4);
-    append(common, static_cast<std::uint32_t>(name.size()), 2);
-    append(common, 0, 2);
-    const auto offset = static_cast<std::uint32_t>(out_.size());
-    out_ += "PK\x03\x04" + common + name + packed;
-    directory_ += "PK\x01\x02";
-    append(directory_, version, 2);
-    directory_ += common;
-    append(directory_, 0, 2);  // comment
-    append(directory_, 0, 2);  // disk
-    append(directory_, 0, 2);  // internal attributes
-    append(directory_, 0, 4);  // external attributes
-    append(directory_, offset, 4);
-    directory_ += name;
-    ++count_;
-  }
-
-  std::string take() {
-    const auto start = static_cast<std::uint32_t>(out_.size());
-    out_ += directory_ + "PK\x05\x06";
-    append(out_, 0, 4);  // disks
-    append(out_, count_, 2);
-    append(out_, count_, 2);
-    append(out_, static_cast<std::uint32_t>(directory_.size()), 4);
-    append(out_, start, 4);
-    append(out_, 0, 2);
-    return std::move(out_);
-  }
-
- private:
-  std::string out_, directory_;
-  std::uint32_t count_ = 0;
-};
 
 std::vector<std::string> names_in(const std::filesystem::path& root, const std::vector<std::string>& folder) {
   std::vector<std::string> names;
@@ -127,7 +73,11 @@ std::optional<std::string> zip_below(const std::filesystem::path& root, const st
   Found found;
   find_files(root, folder, 0, found);
   if (found.files.size() > most_files || found.bytes > limit) return std::nullopt;
-  Archive archive;
+  // minizip writes to a path, which here is that of a file in memory.
+  const Descriptor memory(::memfd_create("zip", MFD_CLOEXEC));
+  const std::string path = "/proc/self/fd/" + std::to_string(memory.get());
+  std::unique_ptr<void, int (*)(zipFile)> zip(zipOpen64(path.c_str(), APPEND_STATUS_CREATE),
+                                              [](zipFile open) { return zipClose(open, nullptr); });
   std::uint64_t left = limit;
   for (const auto& parts : found.files) {
     const auto bytes = read_below(root, parts, left);
@@ -135,9 +85,11 @@ std::optional<std::string> zip_below(const std::filesystem::path& root, const st
     left -= bytes->size();
     std::string name = prefix;
     for (std::size_t i = folder.size(); i < parts.size(); ++i) name += "/" + parts[i];
-    archive.add(name, *bytes);
+    if (!add_to_zip(zip.get(), name, *bytes)) return std::nullopt;
   }
-  return archive.take();
+  if (zipClose(zip.release(), nullptr) != ZIP_OK) return std::nullopt;
+  auto archive = read_bytes(path);
+  return archive ? std::optional(std::move(*archive)) : std::nullopt;
 }
 
 }  // namespace faultline::serve
