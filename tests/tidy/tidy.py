@@ -86,7 +86,7 @@ ROOMS = {
     f'{F}deployment/members': ((*LIVE, f'{F}stores/clients/member_report.hpp'), False),
     f'{F}suite/messages': (('history', 'checker', 'nemesis', 'adapters/live', 'adapters/platform', 'adapters/description'), False),
     f'{F}suite/messages/formats': (('history', f'{F}suite/messages/decoder.hpp', 'adapters/platform', 'adapters/raft/core',
-                                    'adapters/raft/host'), False),
+                                    'adapters/raft/host', 'adapters/description/proto_parser.hpp'), False),
     f'{F}suite/planning': (('history', 'nemesis', 'reports', f'{F}campaign/ledger', 'adapters/platform/spelling.hpp'), True),
     # The matrix, the records and the triage of campaigns: pure, beside the table of options that the matrix is checked against.
     f'{F}campaign/ledger': (('history', 'nemesis', 'reports', 'adapters/options', 'adapters/platform/spelling.hpp',

@@ -74,9 +74,8 @@ Result<systems::GrpcStarter> grpc_starter_from(const Settings& settings, const f
   if (!settings.given("proto")) return systems::GrpcStarter();
   const auto text = read_file(settings.text("proto"));
   if (!text) return Error::bad_input(text.error().message, "name the .proto file of the service");
-  auto starter = systems::grpc_starter(text.value());
-  if (!starter)
-    return Error::bad_input(settings.text("proto") + ": " + starter.error().message, starter.error().remedy);
+  auto starter = systems::grpc_starter(settings.text("proto"), text.value());
+  if (!starter) return starter;
   starter.value().proto = fs::proximate(settings.text("proto"), fs::absolute(folder));
   return starter;
 }

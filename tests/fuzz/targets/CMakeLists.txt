@@ -47,7 +47,7 @@ add_subdirectory("${root}/adapters/raft/core" raft_core)
 file(GLOB_RECURSE formats CONFIGURE_DEPENDS ${root}/adapters/features/suite/messages/formats/*.cpp)
 list(FILTER formats EXCLUDE REGEX "/(open|program).cpp$")
 add_library(faultline_fuzz_wire STATIC ../exercise.cpp ../wire.cpp ${formats}
-  ${root}/adapters/raft/host/frame.cpp ${root}/adapters/platform/read_file.cpp)
+  ${root}/adapters/description/proto_parser.cpp ${root}/adapters/raft/host/frame.cpp ${root}/adapters/platform/read_file.cpp)
 target_include_directories(faultline_fuzz_wire PUBLIC ${root} .. PRIVATE ${root}/adapters/raft/host ${root}/adapters/raft/kv)
 target_link_libraries(faultline_fuzz_wire PUBLIC faultline::history faultline::raft_core fmt::fmt simdjson::simdjson
                       Boost::headers ZLIB::ZLIB ${NGHTTP2_LIBRARY} PRIVATE faultline_flags history_writers)

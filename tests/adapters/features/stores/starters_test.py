@@ -118,6 +118,8 @@ class Starters(AsAUser):
     def test_init_refuses_a_proto_file_without_calls_and_assumes_no_cas(self):
         self.write('kv.proto', 'service S { rpc Watch(A) returns (stream B); } // rpc Get(A) returns (B);')
         self.expect('faultline init kv --client grpc --proto kv.proto', 64, 'kv.proto: error: it has no `rpc` without streams')
+        self.write('kv.proto', 'message A {\n string key 1; }')
+        self.expect('faultline init kv --client grpc --proto kv.proto', 64, 'kv.proto:2: error: expected `=`')
         self.expect('faultline init kv --client grpc', 64, 'need each other')
         for client in ('python', 'http', 'lines'):
             self.sh(f'faultline init {client} --bare --client {client}')

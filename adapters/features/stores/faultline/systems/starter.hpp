@@ -11,8 +11,8 @@ struct GrpcStarter {
   std::string guess;       // a sentence that names the methods that were chosen
   std::string proto = {};  // the file's path from the new folder
 };
-// Bad input: the text of the .proto file has no method without streams.
-Result<GrpcStarter> grpc_starter(std::string_view proto);
+// Bad input: the text of the .proto file is malformed, or has no method without streams.
+Result<GrpcStarter> grpc_starter(const std::string& file, std::string_view proto);
 
 struct StarterOptions {
   std::string name;

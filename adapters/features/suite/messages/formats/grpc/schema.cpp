@@ -47,16 +47,6 @@ void add_scalar_types(ProtoSchema& schema) {
   for (const auto& [name, form] : scalars) schema.types[name] = std::make_unique<ProtoType>(ProtoType{.form = form});
 }
 
-// Searches from the innermost scope outwards.
-const ProtoType* referred_type(const ProtoSchema& schema, const ProtoReference& reference) {
-  const bool is_absolute = reference.name.starts_with('.');
-  for (std::string scope = reference.scope;; scope.resize(scope.rfind('.'))) {
-    const auto found = schema.types.find(is_absolute ? reference.name : scope + "." + reference.name);
-    if (found != schema.types.end()) return found->second.get();
-    if (scope.empty()) return nullptr;
-  }
-}
-
 // An import is relative to a root that only the system's build knows: the file's directory, or one above it.
 std::optional<std::filesystem::path> imported_file(const std::filesystem::path& importer,
                                                    const std::filesystem::path& name) {

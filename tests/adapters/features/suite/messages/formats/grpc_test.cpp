@@ -56,7 +56,8 @@ class ProtoFiles : public testing::Test {
   // The bytes as a message of the type p.M, or the error.
   std::string decoded(const std::string& text, const std::string& bytes = "") {
     const auto schema = formats::load_protos({write("api/a.proto", text)});
-    return schema ? to_json(protobuf_value(*schema.value().types.at(".p.M"), bytes)) : schema.error().to_string();
+    return schema ? to_json(formats::protobuf_value(*schema.value().types.at(".p.M"), bytes))
+                  : schema.error().to_string();
   }
 
  private:

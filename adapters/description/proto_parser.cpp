@@ -1,15 +1,21 @@
+#include "proto_parser.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cctype>
 #include <cstdlib>
 
-#include "schema.hpp"
+#include <faultline/text.hpp>
 
-namespace faultline::wire::formats {
+namespace faultline {
 namespace {
 
-// Recursive descent with one token of lookahead. A mistake raises Unreadable.
+struct ProtoMistake {
+  std::string problem;
+};
+
+// Recursive descent with one token of lookahead. It throws a ProtoMistake.
 class ProtoParser {
  public:
   ProtoParser(std::string file, std::string_view text, ProtoSchema& schema)
@@ -50,13 +56,13 @@ class ProtoParser {
     if (rest_.starts_with("//")) return rest_.find('\n');
     if (rest_.starts_with("/*")) {
       const std::size_t end = rest_.find("*/", 2);
-      if (end == std::string_view::npos) unreadable("a comment does not end");
+      if (end == std::string_view::npos) throw ProtoMistake{"a comment does not end"};
       return end + 2;
     }
     std::size_t size = 1;
     if (rest_[0] == '"' || rest_[0] == '\'') {
       while (size < rest_.size() && rest_[size] != rest_[0]) size += rest_[size] == '\\' ? 2 : 1;
-      if (size >= rest_.size()) unreadable("a string does not end");
+      if (size >= rest_.size()) throw ProtoMistake{"a string does not end"};
       return size + 1;
     }
     while (is_of_word(rest_[0]) && size < rest_.size() && is_of_word(rest_[size])) ++size;
@@ -77,8 +83,9 @@ class ProtoParser {
   }
 
   [[noreturn]] void expected(std::string_view wanted) const {
-    const std::string found = token_.empty() ? "the end of the file" : "`" + text_of_bytes(token_) + "`";
-    unreadable(fmt::format("expected {}, found {}", wanted, found));
+    const std::string found =
+        token_.empty() ? "the end of the file" : "`" + escape_controls(token_.substr(0, 200)) + "`";
+    throw ProtoMistake{fmt::format("expected {}, found {}", wanted, found)};
   }
 
   bool accept(std::string_view wanted) {
@@ -153,7 +160,7 @@ class ProtoParser {
   }
 
   void message(const std::string& full_name, std::size_t depth) {
-    check_depth(depth);
+    if (depth > 64) throw ProtoMistake{"a message is nested more than 64 levels deep"};
     ProtoType type;
     for (expect("{"); !accept("}");) {
       if (declaration(full_name, depth + 1)) continue;
@@ -206,6 +213,7 @@ class ProtoParser {
       expect("rpc");
       const std::string full_name = prefix + name();
       ProtoMethod method;
+      method.position = schema_.methods.size();
       for (ProtoReference* type : {&method.request, &method.reply}) {
         if (type == &method.reply) expect("returns");
         expect("(");
@@ -231,10 +239,19 @@ Result<std::vector<std::string>> parse_proto(const std::string& file, std::strin
   ProtoParser parser(file, text, schema);
   try {
     return parser.parse();
-  } catch (const Unreadable& error) {
+  } catch (const ProtoMistake& error) {
     return Error::bad_input(parser.place() + ": error: " + error.problem,
                             "name the .proto file from which the system was built; groups are not supported");
   }
 }
 
-}  // namespace faultline::wire::formats
+const ProtoType* referred_type(const ProtoSchema& schema, const ProtoReference& reference) {
+  const bool is_absolute = reference.name.starts_with('.');
+  for (std::string scope = reference.scope;; scope.resize(scope.rfind('.'))) {
+    const auto found = schema.types.find(is_absolute ? reference.name : scope + "." + reference.name);
+    if (found != schema.types.end()) return found->second.get();
+    if (scope.empty()) return nullptr;
+  }
+}
+
+}  // namespace faultline
