@@ -12,6 +12,7 @@
 #include <string_view>
 #include <utility>
 
+#include "history/base/write_bytes.hpp"
 #include "json/json.hpp"
 
 namespace faultline {
@@ -73,14 +74,7 @@ Result<void> Journal::flush(Instant now) {
 }
 
 Result<void> Journal::write_out() {
-  std::string_view left = buffer_;
-  while (!left.empty()) {
-    const ssize_t n = ::write(fd_, left.data(), left.size());
-    if (n < 0 && errno == EINTR) continue;
-    if (n < 0) return failed(errno);
-    if (n == 0) return failed(ENOSPC);
-    left.remove_prefix(static_cast<std::size_t>(n));
-  }
+  if (const int error = write_bytes(fd_, buffer_); error != 0) return failed(error);
   written_ += buffer_.size();
   buffer_.clear();
   return {};

@@ -13,6 +13,8 @@
 #include <initializer_list>
 #include <span>
 
+#include "history/base/unknown_word.hpp"
+
 namespace faultline {
 
 inline std::string in_quotes(std::string_view text) { return "'" + escape_controls(clip(text, 80)) + "'"; }
@@ -21,14 +23,6 @@ inline std::string in_quotes(std::string_view text) { return "'" + escape_contro
 inline std::string found(const Value& value) { return value.is_null() ? "nothing" : clip(to_json(value), 80); }
 
 inline std::string joined(std::span<const std::string_view> words) { return fmt::to_string(fmt::join(words, ", ")); }
-
-// "unknown shape 'brige'" with the nearest known word, or all of them, as remedy.
-inline Error unknown_word(std::string_view what, std::string_view word, std::span<const std::string_view> known) {
-  const std::string_view near = nearest(word, known);
-  return Error::bad_input(
-      fmt::format("unknown {} {}", what, in_quotes(word)),
-      near.empty() ? fmt::format("known: {}", joined(known)) : fmt::format("did you mean '{}'?", near));
-}
 
 // A map with string keys, all among these.
 inline Result<void> only_fields(const Value& map, std::string_view what, std::span<const std::string_view> known) {

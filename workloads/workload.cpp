@@ -13,6 +13,7 @@
 #include <set>
 
 #include "cold_keys.hpp"
+#include "history/base/unknown_word.hpp"
 #include "locks.hpp"
 #include "maelstrom/logs.hpp"
 #include "maelstrom/workloads.hpp"
@@ -282,10 +283,7 @@ Result<const WorkloadRow*> row_of(std::string_view name) {
     if (row.info.name == name) return &row;
     names.push_back(row.info.name);
   }
-  const std::string_view near = nearest(name, names);
-  return Error::bad_input(
-      fmt::format("unknown workload '{}'", escape_controls(clip(name, 80))),
-      near.empty() ? fmt::format("known: {}", fmt::join(names, ", ")) : fmt::format("did you mean '{}'?", near));
+  return unknown_word("workload", name, names);
 }
 
 }  // namespace

@@ -21,6 +21,7 @@
 #include <thread>
 
 #include "control_groups.hpp"
+#include "history/base/write_bytes.hpp"
 #include "memory_left.hpp"
 #include "version.hpp"
 
@@ -131,14 +132,7 @@ Result<void> write_file(const std::filesystem::path& path, const std::function<v
   if (file < 0) return failed("create it");
   int problem = 0;
   produce([&](std::string_view bytes) {
-    while (!bytes.empty() && problem == 0) {
-      const ssize_t written = ::write(file, bytes.data(), bytes.size());
-      if (written >= 0) {
-        bytes.remove_prefix(static_cast<std::size_t>(written));
-      } else if (errno != EINTR) {
-        problem = errno;
-      }
-    }
+    if (problem == 0) problem = write_bytes(file, bytes);
   });
   if (::close(file) != 0 && problem == 0) problem = errno;
   if (problem != 0) {

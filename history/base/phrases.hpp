@@ -14,6 +14,8 @@ std::string join_non_empty(std::vector<std::string> items, std::string_view sepa
 std::string join_as_prose(const std::vector<std::string>& items, std::string_view last_separator = " and ");
 
 std::string capitalised(std::string text);
+// REQUIRES: `from` is not empty.
+std::string replace_each(std::string text, std::string_view from, std::string_view to);
 
 // As escape_controls(), but backslashes stay, so that text which was escaped once does not change.
 std::string escape_all_but_backslashes(std::string_view text);

@@ -7,24 +7,10 @@
 #include <cmath>
 #include <utility>
 
+#include "text/escapes.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {
-
-std::string html_escaped(std::string_view text) {
-  std::string out;
-  for (const char c : harmless(text)) {
-    switch (c) {
-      case '&': out += "&amp;"; break;
-      case '<': out += "&lt;"; break;
-      case '>': out += "&gt;"; break;
-      case '"': out += "&quot;"; break;
-      case '\'': out += "&#39;"; break;
-      default: out += c;
-    }
-  }
-  return out;
-}
 
 std::string coordinate(double value) {
   FL_ASSERT(std::isfinite(value));
@@ -67,7 +53,7 @@ void HtmlWriter::tag(std::string_view name, Attributes attributes, std::string_v
     out_ += ' ';
     out_ += attribute.name;
     out_ += "=\"";
-    out_ += html_escaped(attribute.value);
+    out_ += xml(attribute.value);
     out_ += '"';
   }
   out_ += unstyled_look(name, kind);
@@ -96,7 +82,7 @@ HtmlWriter& HtmlWriter::empty(std::string_view name, Attributes attributes) {
 }
 
 HtmlWriter& HtmlWriter::text(std::string_view text) {
-  out_ += html_escaped(text);
+  out_ += xml(text);
   return *this;
 }
 

@@ -18,8 +18,6 @@ struct Attribute {
 };
 using Attributes = std::initializer_list<Attribute>;
 
-// & < > " ' escaped; controls and bidirectional controls spelled out.
-std::string html_escaped(std::string_view text);
 // A coordinate with at most one decimal.
 std::string coordinate(double value);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "history/base/phrases.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {
@@ -60,12 +61,7 @@ std::string xml(std::string_view text) {
     }
   }
   // Two code points that are well-formed UTF-8 and yet no XML 1.0 characters.
-  for (const auto& [forbidden, spelled] :
-       {std::pair{"\xef\xbf\xbe", "‹U+FFFE›"}, std::pair{"\xef\xbf\xbf", "‹U+FFFF›"}}) {
-    for (std::size_t at = out.find(forbidden); at != std::string::npos; at = out.find(forbidden, at))
-      out.replace(at, 3, spelled);
-  }
-  return out;
+  return replace_each(replace_each(std::move(out), "\xef\xbf\xbe", "‹U+FFFE›"), "\xef\xbf\xbf", "‹U+FFFF›");
 }
 
 std::string workflow_text(std::string_view text, bool is_property) {

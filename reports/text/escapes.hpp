@@ -12,7 +12,7 @@ std::string prose(std::string_view text);
 std::string code(std::string_view text);
 std::string block(std::string_view body);
 
-// For an element or an attribute of XML 1.0.
+// For an element or an attribute of XML 1.0, or of HTML.
 std::string xml(std::string_view text);
 // For the message or a property of a workflow command of GitHub Actions.
 std::string workflow_text(std::string_view text, bool is_property);

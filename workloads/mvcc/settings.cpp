@@ -9,6 +9,8 @@
 #include <map>
 #include <variant>
 
+#include "history/base/unknown_word.hpp"
+
 namespace faultline {
 namespace {
 
@@ -104,10 +106,7 @@ Result<const Row*> row_named(std::span<const Row> rows, std::string_view what, s
     if (row.name == name) return &row;
     names.push_back(row.name);
   }
-  const std::string_view near = nearest(name, names);
-  return Error::bad_input(
-      fmt::format("unknown {} '{}'", what, escape_controls(clip(name, 80))),
-      near.empty() ? fmt::format("known: {}", fmt::join(names, ", ")) : fmt::format("did you mean '{}'?", near));
+  return unknown_word(what, name, names);
 }
 
 // Each returns what it expected, or nothing if the text is such a value.

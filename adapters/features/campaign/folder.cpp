@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "adapters/platform/system.hpp"
+#include "history/base/write_bytes.hpp"
 
 namespace faultline::campaign {
 
@@ -36,12 +37,7 @@ Result<ResultsHeader> read_header(const fs::path& path, const std::string& line)
 }
 
 Result<void> write_all(int file, const fs::path& path, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t written = ::write(file, bytes.data(), bytes.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written < 0) return cannot(path, "write it");
-    bytes.remove_prefix(static_cast<std::size_t>(written));
-  }
+  if (write_bytes(file, bytes) != 0) return cannot(path, "write it");
   if (::fsync(file) != 0 && errno != EINVAL) return cannot(path, "write it to the disk");
   return {};
 }

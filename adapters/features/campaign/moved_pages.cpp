@@ -5,17 +5,12 @@
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/system.hpp"
+#include "history/base/phrases.hpp"
 
 namespace faultline::campaign {
 namespace {
 
 namespace fs = std::filesystem;
-
-std::string with_path_replaced(std::string text, const std::string& from, const std::string& to) {
-  for (std::size_t at = 0; (at = text.find(from, at)) != std::string::npos; at += to.size())
-    text.replace(at, from.size(), to);
-  return text;
-}
 
 bool is_plain_path(const std::string& path) { return path.size() > 1 && path[0] == '/' && shell_word(path) == path; }
 
@@ -38,8 +33,7 @@ Result<void> readdress_run(const fs::path& run) {
     if (std::error_code ignored; !fs::is_regular_file(fs::symlink_status(run / name, ignored))) continue;
     auto text = read_file(run / name);
     if (!text) return text.error();
-    if (auto written = write_file(run / name, with_path_replaced(std::move(text).value(), was, is)); !written)
-      return written;
+    if (auto written = write_file(run / name, replace_each(std::move(text).value(), was, is)); !written) return written;
   }
   return {};
 }
@@ -74,7 +68,7 @@ CampaignReport with_relative_commands(CampaignReport report) {
   for (CampaignFinding& finding : report.findings) {
     for (const char* word_start : {" ", " '"}) {
       for (std::string* text : {&finding.repro, &finding.story})
-        *text = with_path_replaced(*text, word_start + report.folder + "/", word_start + relative + "/");
+        *text = replace_each(*text, word_start + report.folder + "/", word_start + relative + "/");
     }
   }
   report.folder = relative;

@@ -16,6 +16,7 @@
 #include <faultline/text.hpp>
 
 #include "history/base/phrases.hpp"
+#include "history/base/write_bytes.hpp"
 #include "leftovers/end_processes.hpp"
 #include "secrets/secrets.hpp"
 
@@ -68,14 +69,8 @@ bool drain(Descriptor& output, Descriptor& errors, CommandResult& result, Clock:
 // A file in memory that holds the text, to be read from its beginning.
 Result<Descriptor> file_of(const std::string& text) {
   Descriptor file(::memfd_create("input", MFD_CLOEXEC));
-  std::size_t done = 0;
-  while (file && done < text.size()) {
-    const auto n = ::pwrite(file.get(), text.data() + done, text.size() - done, static_cast<off_t>(done));
-    if (n <= 0) return Error::environment("cannot fill a file in memory: " + errno_text(errno));
-    done += static_cast<std::size_t>(n);
-  }
-  if (!file) return Error::environment("cannot create a file in memory: " + errno_text(errno));
-  return file;
+  if (file && write_bytes(file.get(), text, 0) == 0) return file;
+  return Error::environment("cannot create a file in memory: " + errno_text(errno));
 }
 
 }  // namespace

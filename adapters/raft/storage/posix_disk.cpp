@@ -12,6 +12,7 @@
 #include <cstring>
 
 #include "history/base/descriptor.hpp"
+#include "history/base/write_bytes.hpp"
 
 namespace faultline::raft::storage {
 namespace {
@@ -26,18 +27,6 @@ Error failure(std::string_view what, const fs::path& path, int number) {
 }
 
 bool is_full(int number) { return number == ENOSPC || number == EDQUOT; }
-
-// Writes all of it; returns 0 or errno.
-int write_all(int file, std::uint64_t offset, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t written = ::pwrite(file, bytes.data(), bytes.size(), static_cast<off_t>(offset));
-    if (written < 0 && errno == EINTR) continue;
-    if (written <= 0) return written < 0 ? errno : EIO;
-    bytes.remove_prefix(static_cast<std::size_t>(written));
-    offset += static_cast<std::uint64_t>(written);
-  }
-  return 0;
-}
 
 class PosixFile : public File {
  public:
@@ -61,7 +50,7 @@ class PosixFile : public File {
   }
 
   Result<void> write(std::uint64_t offset, std::string_view bytes) override {
-    if (const int number = write_all(file_.get(), offset, bytes)) return failure("write", path_, number);
+    if (const int number = write_bytes(file_.get(), bytes, offset)) return failure("write", path_, number);
     return {};
   }
 
@@ -79,7 +68,7 @@ class PosixFile : public File {
     const std::string zeros(std::min(zeros_at_once, length - at), '\0');
     for (; at < length; at += std::min(zeros_at_once, length - at)) {
       const auto piece = std::string_view(zeros).substr(0, std::min<std::uint64_t>(zeros.size(), length - at));
-      const int number = write_all(file_.get(), at, piece);
+      const int number = write_bytes(file_.get(), piece, at);
       if (is_full(number)) return Space::exhausted;
       if (number != 0) return failure("write", path_, number);
     }

@@ -2,14 +2,10 @@
 
 #include <faultline/text.hpp>
 
-#include <fmt/format.h>
-
-#include <array>
-#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 
-#include "adapters/platform/spelling.hpp"
+#include "adapters/live/local/spawn.hpp"
 
 namespace faultline::cli {
 namespace {
@@ -17,23 +13,18 @@ namespace {
 constexpr std::size_t digits_of_commit = 12;
 
 // Without the option, `git status` would rewrite the user's index, perhaps as root.
-std::string first_line_of_git(const std::filesystem::path& directory, std::string_view arguments) {
-  const std::string command =
-      fmt::format("git --no-optional-locks -C {} {} 2>/dev/null </dev/null", shell_word(directory.string()), arguments);
-  FILE* const output = ::popen(command.c_str(), "re");
-  if (output == nullptr) return {};
-  std::array<char, 256> line{};
-  const bool has_line = std::fgets(line.data(), line.size(), output) != nullptr;
-  ::pclose(output);
-  return has_line ? line.data() : "";
+std::string output_of_git(const std::filesystem::path& directory, std::vector<std::string> words) {
+  words.insert(words.begin(), {"git", "--no-optional-locks", "-C", directory.string()});
+  const auto ran = live::run_command(words, "", "", std::chrono::minutes(1));
+  return ran ? ran.value().output : "";
 }
 
 std::string commit_of_description(std::filesystem::path directory) {
   if (std::error_code ignored; !std::filesystem::is_directory(directory, ignored)) directory = directory.parent_path();
   // A directory that merely lies in a checkout, such as Faultline's own, is not of that commit.
-  if (first_line_of_git(directory, "ls-files").empty()) return {};
-  const std::string commit = first_line_of_git(directory, "rev-parse --verify HEAD").substr(0, digits_of_commit);
-  const bool is_dirty = !commit.empty() && !first_line_of_git(directory, "status --porcelain -uno").empty();
+  if (output_of_git(directory, {"ls-files"}).empty()) return {};
+  const std::string commit = output_of_git(directory, {"rev-parse", "--verify", "HEAD"}).substr(0, digits_of_commit);
+  const bool is_dirty = !commit.empty() && !output_of_git(directory, {"status", "--porcelain", "-uno"}).empty();
   return is_dirty ? commit + "-dirty" : commit;
 }
 

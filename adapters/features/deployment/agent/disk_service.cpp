@@ -11,6 +11,7 @@
 #include "adapters/live/leftovers/mounts.hpp"
 #include "history/base/descriptor.hpp"
 #include "history/base/hex.hpp"
+#include "service/saved_state.hpp"
 #include "wire/disk_json.hpp"
 
 namespace faultline::live::agent {
@@ -136,15 +137,9 @@ Json DiskService::met(const Json& request) {
 
 // Written anew under its own name, or left as it was.
 Result<void> DiskService::write_down() const {
-  const fs::path file = folder_ / edits_name;
-  const fs::path fresh = file.string() + ".new";
   std::string text;
   for (const FileEdit& edit : edits_) text += to_json(edit).dump() + "\n";
-  const Descriptor out(::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
-  const bool written = out && ::write(out.get(), text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
-                       ::fsync(out.get()) == 0 && ::rename(fresh.c_str(), file.c_str()) == 0;
-  if (written) return {};
-  return Error::environment("cannot write " + file.string() + ": " + errno_text(errno), "free disk space on the node");
+  return save_text(folder_ / edits_name, text);
 }
 
 Result<Json> DiskService::rot(const Json& request) {

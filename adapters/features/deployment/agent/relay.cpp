@@ -17,6 +17,7 @@
 #include <thread>
 
 #include "adapters/live/local/procfs.hpp"
+#include "history/base/write_bytes.hpp"
 #include "keeper.hpp"
 #include "service/saved_state.hpp"
 #include "service/shell_command.hpp"
@@ -123,14 +124,7 @@ bool copy(int from, int to) {
   std::array<char, 1 << 14> chunk{};
   const auto n = ::read(from, chunk.data(), chunk.size());
   if (n < 0 && errno == EINTR) return true;
-  if (n <= 0) return false;
-  for (ssize_t done = 0; done < n;) {
-    const auto written = ::write(to, chunk.data() + done, static_cast<std::size_t>(n - done));
-    if (written < 0 && errno == EINTR) continue;
-    if (written <= 0) return false;
-    done += written;
-  }
-  return true;
+  return n > 0 && write_bytes(to, {chunk.data(), static_cast<std::size_t>(n)}) == 0;
 }
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include "adapters/live/local/procfs.hpp"
 #include "adapters/live/local/spawn.hpp"
 #include "history/base/descriptor.hpp"
+#include "service/saved_state.hpp"
 
 namespace faultline::live::agent {
 namespace {
@@ -33,14 +34,6 @@ Result<void> set_wall_clock(Duration wall) {
 bool systemctl(const char* verb, const std::string& service) {
   const auto done = run_command({"systemctl", verb, service}, "", "");
   return done.ok() && done.value().status == 0;
-}
-
-Result<void> write_durably(const std::filesystem::path& file, const std::string& text) {
-  const Descriptor out(::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
-  const bool done = out && ::write(out.get(), text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
-                    ::fsync(out.get()) == 0;
-  if (done) return {};
-  return Error::environment("cannot write " + file.string() + ": " + errno_text(errno));
 }
 
 }  // namespace
@@ -81,7 +74,7 @@ Result<void> SettableClock::begin() {
   }
   std::string text = std::to_string(offset_.count()) + " " + machine_.boot_id + "\n";
   for (const auto& service : running) text += service + "\n";
-  if (auto written = write_durably(file_, text); !written) {
+  if (auto written = save_text(file_, text); !written) {
     for (const auto& service : running) machine_.start_service(service);
     return written;
   }

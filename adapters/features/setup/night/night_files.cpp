@@ -9,18 +9,13 @@
 #include <sstream>
 
 #include "adapters/options/units.hpp"
+#include "history/base/phrases.hpp"
 
 namespace faultline::cli {
 namespace {
 
 // A JSON string is a valid string of TOML and of YAML.
 std::string in_quotes(const std::string& text) { return nlohmann::json(text).dump(); }
-
-std::string replace_each(std::string text, std::string_view from, std::string_view to) {
-  for (auto at = text.find(from); at != std::string::npos; at = text.find(from, at + to.size()))
-    text.replace(at, from.size(), to);
-  return text;
-}
 
 // Each service would expand its own variables in a user's text.
 std::string github_value(const std::string& text) { return in_quotes(replace_each(text, "${{", "${{ '${{' }}")); }

@@ -12,6 +12,7 @@
 
 #include "adapters/platform/read_file.hpp"
 #include "history/base/parse_number.hpp"
+#include "history/base/unknown_word.hpp"
 #include "history/stored_fields.hpp"
 
 namespace faultline::cli {
@@ -91,11 +92,7 @@ Result<ScenarioFile> scenario_from_value(const Value& value) {
   if (!value.is_map()) return Error::bad_input("a scenario must be an object");
   for (const auto& [key, field] : value.as_map()) {
     const std::string_view name = key.is_string() ? key.as_text() : std::string_view();
-    if (std::find(fields.begin(), fields.end(), name) != fields.end()) continue;
-    const std::string_view near = nearest(name, fields);
-    return Error::bad_input(
-        fmt::format("unknown field of a scenario: '{}'", escape_controls(clip(name, 80))),
-        near.empty() ? fmt::format("known: {}", fmt::join(fields, ", ")) : fmt::format("did you mean '{}'?", near));
+    if (!std::ranges::contains(fields, name)) return unknown_word("field of a scenario:", name, fields);
   }
   if (value.get("scenario") != Value(1)) {
     return Error::bad_input("this is not a scenario of version 1: it lacks \"scenario\":1",

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "history/base/parse_number.hpp"
+#include "history/base/read_bytes.hpp"
 
 namespace faultline::live::clock {
 namespace {
@@ -34,14 +35,7 @@ std::istringstream stat_fields(const std::string& text) {
 
 std::string errno_message(int error) { return std::generic_category().message(error); }
 
-std::string read_text(const std::string& path) {
-  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  std::string text;
-  std::array<char, 16384> chunk{};
-  for (ssize_t n = 0; file && (n = ::read(file.get(), chunk.data(), chunk.size())) > 0;)
-    text.append(chunk.data(), static_cast<std::size_t>(n));
-  return text;
-}
+std::string read_text(const std::string& path) { return read_bytes(path).value_or(""); }
 
 std::vector<Mapping> parse_mappings(std::string_view text) {
   std::vector<Mapping> mappings;

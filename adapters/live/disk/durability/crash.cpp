@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "history/base/descriptor.hpp"
+#include "history/base/write_bytes.hpp"
 
 namespace faultline::live::disk {
 namespace {
@@ -89,12 +90,7 @@ Result<void> copy_folder(const fs::path& from, const fs::path& to, Tree& copied)
 // --- files ----------------------------------------------------------------------------------------------------------------------------
 
 Result<void> write_at(int file, const fs::path& path, std::uint64_t offset, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t n = ::pwrite(file, bytes.data(), bytes.size(), static_cast<off_t>(offset));
-    if (n <= 0) return failed("write", path, n < 0 ? errno : EIO);
-    bytes.remove_prefix(static_cast<std::size_t>(n));
-    offset += static_cast<std::uint64_t>(n);
-  }
+  if (const int error = write_bytes(file, bytes, offset); error != 0) return failed("write", path, error);
   return {};
 }
 
