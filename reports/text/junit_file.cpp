@@ -17,7 +17,7 @@ std::string junit_element(const JunitResult& result) {
   const char* const name = by_kind.at(std::to_underlying(result.kind));
   std::string element = fmt::format("      <{}", name);
   if (!result.type.empty()) element += fmt::format(" type=\"{}\"", xml(result.type));
-  if (!result.message.empty()) element += fmt::format(" message=\"{}\"", xml(result.message));
+  if (result.kind != JunitResult::Kind::passed) element += fmt::format(" message=\"{}\"", xml(result.message));
   if (result.text.empty()) return element + "/>\n";
   element += ">";
   for (const std::string& line : split(result.text, '\n')) element += xml(line) + "\n";
