@@ -102,7 +102,10 @@ void restart_in_the_past(Scenario& t) {
   t.talk({node, partner});
   t.overwrite_keys(leader);
   t.write(leader, 3);
-  if (takes_snapshots) t.write_for_snapshot(leader, {node});
+  if (takes_snapshots) {
+    t.write_for_snapshot(leader, {node});
+    t.rely_on_sent_snapshots();
+  }
   t.silence();
   t.restart_under_skew(node);
   // The partner would give it back whatever it has lost.

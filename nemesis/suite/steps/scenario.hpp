@@ -344,6 +344,8 @@ class Scenario {
   void write_for_snapshot(const Node& leader, const Group& nodes);
   // The same, but if no snapshot is seen, the story continues and does not apply only at its end.
   void write_for_any_snapshot(const Node& leader, const Group& nodes);
+  // A follower can catch up in this story only if it is sent a snapshot.
+  void rely_on_sent_snapshots() { needs_.basics.insert(Basic::snapshots); }
   // The node is asked for a snapshot. If it cannot be, the leader writes until one is due.
   void provoke_snapshot(const Node& node, const Node& leader);
   // As write_for_snapshot(), for those whom the leader reaches, so that the absent one will need a snapshot.

@@ -26,8 +26,13 @@ std::string settings_text(const Options& settings) {
 }
 
 bool fails_by(const FoundProblem& problem, const SuiteCase& one) {
-  return problem.test != nullptr && problem.test->name == suite::find_test(one.test).value()->special_case_of &&
-         one.blame != Blame::cleared && one.main_incident().circumstance == Incident::Circumstance::fitting;
+  if (problem.test == nullptr || problem.test->name != suite::find_test(one.test).value()->special_case_of)
+    return false;
+  const auto breaks_same_rule = [&problem](const RuleSighting& seen) {
+    return seen.is_after_decisive_step && problem.findings.contains(seen.incident.finding);
+  };
+  return std::ranges::any_of(one.rule_sightings, breaks_same_rule) ||
+         (one.blame != Blame::cleared && one.main_incident().circumstance == Incident::Circumstance::fitting);
 }
 
 // Such a variant cannot be played to its end on this system, like those that are spared because they send a snapshot.
@@ -38,7 +43,8 @@ bool stalls_at_its_snapshot(const SuiteCase& one, const FoundProblem& problem) {
 
 reports::SuiteVariant result_of_case(const SuiteCase& one, const Problems& problems) {
   if (const FoundProblem* blocker = problems.blocker_of(one); blocker != nullptr && problem_id(*blocker) != one.test) {
-    const bool has_met_harm = (one.blame != Blame::cleared && !stalls_at_its_snapshot(one, *blocker)) || blocker->test == nullptr;
+    const bool has_met_harm =
+        (one.blame != Blame::cleared && !stalls_at_its_snapshot(one, *blocker)) || blocker->test == nullptr;
     SuiteState state = has_met_harm ? SuiteState::harmed : SuiteState::blocked;
     if (fails_by(*blocker, one)) state = blocker->incident->is_known ? SuiteState::known : SuiteState::failed;
     return {.name = one.variant,

@@ -11,6 +11,7 @@ using reports::SuiteState;
 void add_lost_entry(SuiteCases& cases, const std::string& test, RuleViolation::Interruption interruption) {
   SuiteCase& one = *std::ranges::find(cases, test, &SuiteCase::test);
   const RuleViolation violation{.rule = "entries-stay", .interruption = interruption};
+  one.passes = 1;  // A broken rule that does no harm lets the story go on to its end.
   one.rule_sightings.push_back({.violation = std::make_shared<const RuleViolation>(violation),
                                 .incident = {.finding = signature_of(violation)},
                                 .is_after_decisive_step = true});
@@ -22,6 +23,11 @@ std::set<std::string> problem_ids(const SuiteCases& cases) {
   return ids;
 }
 
+SuiteState state_of(std::string_view test, const SuiteCases& cases) {
+  const reports::SuiteReport report = suite_results(cases, "suite");
+  return std::ranges::find(report.tests, test, &reports::SuiteTest::name)->state();
+}
+
 TEST(SeveralBugs, AMissingSyncATornRecordAndAKillBetweenFileCallsAreThreeProblems) {
   using enum RuleViolation::Interruption;
   SuiteCases cases = enumerate_cases(choose_variants({}).value(), {});
@@ -29,6 +35,8 @@ TEST(SeveralBugs, AMissingSyncATornRecordAndAKillBetweenFileCallsAreThreeProblem
   add_lost_entry(cases, "synced-write", power_loss);
   add_lost_entry(cases, "crash-point", restart);
   EXPECT_EQ(problem_ids(cases), (std::set<std::string>{"power-loss", "crash-point"}));
+  EXPECT_EQ(state_of("synced-write", cases), SuiteState::failed);
+  EXPECT_EQ(state_of("synced-truncation", cases), SuiteState::not_run);
   add_lost_entry(cases, "torn-write", restart);
   EXPECT_EQ(problem_ids(cases), (std::set<std::string>{"power-loss", "crash-point", "torn-write"}));
   add_lost_entry(cases, "restart", restart);
@@ -39,7 +47,7 @@ TEST(SeveralBugs, AFollowerThatStaysBehindInAnyStoryIsLaidToTheSnapshots) {
   FakeSuite fake{.detector = "diverged", .signature = std::string(lag_signature)};
   const auto system = [](const ComposedEpisode& episode) {
     const bool writes_much = episode.test == "partitions" || episode.variant.starts_with("backlog-80");
-    if (writes_much || (episode.test == "clock-restart" && episode.variant.starts_with("snapshot")))
+    if (writes_much || (episode.test == "crash-point" && episode.variant.starts_with("compaction")))
       return Behaviour::fails;
     return fakes::without(suite::Basic::snapshots)(episode);
   };
@@ -49,9 +57,9 @@ TEST(SeveralBugs, AFollowerThatStaysBehindInAnyStoryIsLaidToTheSnapshots) {
     EXPECT_EQ(fake.test(test).state(), SuiteState::blocked) << test;
     EXPECT_EQ(fake.test(test).leading_variant().blocked_by, "snapshot-install") << test;
   }
-  // Only the variant that is about a snapshot is lost.
-  EXPECT_EQ(fake.test("clock-restart").state(), SuiteState::passed);
-  EXPECT_FALSE(fake.test("clock-restart").is_complete());
+  // Only the variants that are about a snapshot are lost.
+  EXPECT_EQ(fake.test("crash-point").state(), SuiteState::passed);
+  EXPECT_FALSE(fake.test("crash-point").is_complete());
 }
 
 TEST(SeveralBugs, LocalReadsFailEachTestOfReadsThatGetsAStaleOneWithOneProblem) {
