@@ -28,9 +28,9 @@ bool is_keyed_transaction(const Value& key, const Value& steps) {
 
 // Under another name than txn, only the steps themselves show a transaction.
 bool has_keyed_steps(const Value& key, const Value& steps) {
-  const auto is_step = [](const Value& step) {
-    return step.as_list().size() == 3 &&
-           mapped::is_listed(" r w read write append ", mapped::word_of(step.as_list()[0]));
+  const auto is_step = [](const Value& item) {
+    return item.as_list().size() == 3 &&
+           mapped::is_listed(" r w read write append ", mapped::word_of(item.as_list()[0]));
   };
   return is_keyed_transaction(key, steps) && std::ranges::all_of(steps.as_list(), is_step);
 }
