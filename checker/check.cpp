@@ -564,11 +564,30 @@ Error returns_do_not_apply(const PlainModel& model) {
   return Error::bad_input(fmt::format("--returns does not apply to the model {}", model.name), "remove it");
 }
 
+Result<Verdict> check_any(const History& history, const AnyModel& given, const CheckOptions& options) {
+  if (const auto plain = with_plain_answers(history, options.returns)) return check_any(*plain, given, options);
+  const AnyModel model = fitted(given, history, options);
+  const PlainModel* cumulative = as_cumulative(model);
+  if (cumulative != nullptr && cumulative->name != counter_with_total_model && options.returns != Returns::ignored)
+    return returns_do_not_apply(*cumulative);
+  if (cumulative == nullptr || cumulative->name != versioned_kv_model) return check_fitted(history, model, options);
+  const auto versioned = with_versions_in_values(history, options.nil_read);
+  if (!versioned) return versioned.error();
+  auto verdict = check_fitted(versioned.value().history, model, options);
+  if (verdict) std::ranges::copy(versioned.value().remarks, std::back_inserter(verdict.value().ignored));
+  return verdict;
+}
+
 }  // namespace
 
 Result<Verdict> check_with(const GivenModel& given, const History& history, const CheckOptions& options) {
   if (options.returns != Returns::ignored) return returns_do_not_apply(given.model);
-  return check_fitted(history, given.model, options, &given);
+  const Checker search = [&](const History& events, const CheckOptions& how) {
+    return check_fitted(events, given.model, how, &given);
+  };
+  auto verdict = search(history, options);
+  if (verdict) add_timeout_hint(history, search, options, verdict.value());
+  return verdict;
 }
 
 Result<Verdict> check(const History& history, std::string_view name, const CheckOptions& options) {
@@ -584,7 +603,7 @@ Result<Verdict> check(const History& history, std::string_view name, const Check
     }
     auto verdict = model == transactions_model ? txn::judge(history, options) : weak::judge(history, model, options);
     if (verdict && verdict.value().kind == VerdictKind::invalid && !weak::has_messages(model)) {
-      add_recording_hint(history, options, verdict.value());
+      add_recording_hint(history, checker_of(model), options, verdict.value());
       add_level_hint(verdict.value());
     }
     return verdict;
@@ -592,23 +611,16 @@ Result<Verdict> check(const History& history, std::string_view name, const Check
   const auto made =
       make_model(model, {.initial = options.initial, .least_first = options.least_first, .capacity = options.capacity});
   if (!made) return made.error();
-  auto verdict = check(history, made.value(), options);
+  auto verdict = check_any(history, made.value(), options);
   if (verdict && verdict.value().kind == VerdictKind::invalid) tell_hinges(history, model, options, verdict.value());
   return verdict;
 }
 
 Result<Verdict> check(const History& history, const AnyModel& given, const CheckOptions& options) {
   if (lacks_clock(options)) return check(history, given, with_clock(options));
-  if (const auto plain = with_plain_answers(history, options.returns)) return check(*plain, given, options);
-  const AnyModel model = fitted(given, history, options);
-  const PlainModel* cumulative = as_cumulative(model);
-  if (cumulative != nullptr && cumulative->name != counter_with_total_model && options.returns != Returns::ignored)
-    return returns_do_not_apply(*cumulative);
-  if (cumulative == nullptr || cumulative->name != versioned_kv_model) return check_fitted(history, model, options);
-  const auto versioned = with_versions_in_values(history, options.nil_read);
-  if (!versioned) return versioned.error();
-  auto verdict = check_fitted(versioned.value().history, model, options);
-  if (verdict) std::ranges::copy(versioned.value().remarks, std::back_inserter(verdict.value().ignored));
+  const Checker search = [&](const History& events, const CheckOptions& how) { return check_any(events, given, how); };
+  auto verdict = search(history, options);
+  if (verdict) add_recording_hint(history, search, with_explaining_deadline(options, verdict.value()), verdict.value());
   return verdict;
 }
 

@@ -14,7 +14,16 @@ constexpr std::size_t most_operations = 100'000;
 
 }  // namespace
 
+Checker checker_of(std::string_view model) {
+  return [model](const History& history, const CheckOptions& options) { return check(history, model, options); };
+}
+
 VerdictKind check_briefly(const History& history, std::string_view model, CheckOptions options,
+                          std::uint64_t known_steps) {
+  return check_briefly(history, checker_of(model), std::move(options), known_steps);
+}
+
+VerdictKind check_briefly(const History& history, const Checker& check, CheckOptions options,
                           std::uint64_t known_steps) {
   // Even the easiest check polls for each key and every so many operations, and size alone must not leave it undecided.
   const std::uint64_t most_polls =
@@ -28,7 +37,7 @@ VerdictKind check_briefly(const History& history, std::string_view model, CheckO
   options.stop_at_first = true;
   options.engine = "auto";
   options.progress = {};
-  const auto verdict = check(history, model, options);
+  const auto verdict = check(history, options);
   return verdict ? searched(verdict.value()) : VerdictKind::unknown;
 }
 
@@ -36,14 +45,10 @@ bool is_valid_otherwise(const History& history, std::string_view model, CheckOpt
   return check_briefly(history, model, std::move(options)) == VerdictKind::valid;
 }
 
-bool is_refuted_briefly(const History& history, std::string_view model, CheckOptions options) {
-  return check_briefly(history, model, std::move(options)) == VerdictKind::invalid;
-}
-
 namespace {
 
 std::string hinge_of_direction(const History& history, std::string_view model, CheckOptions options) {
-  if (model != PriorityQueue::name) return {};
+  if (model != PriorityQueue::name || history.operation_count() > most_operations) return {};
   options.least_first = !options.least_first;
   if (!is_valid_otherwise(history, model, options)) return {};
   return options.least_first
@@ -54,12 +59,12 @@ std::string hinge_of_direction(const History& history, std::string_view model, C
 }  // namespace
 
 void tell_hinges(const History& history, std::string_view model, const CheckOptions& options, Verdict& verdict) {
-  if (!options.explain || history.operation_count() > most_operations) return;
+  if (!options.explain) return;
   const CheckOptions limited = with_explaining_deadline(options, verdict);
   const auto now = [&] { return options.elapsed ? options.elapsed() : Duration(); };
   const Duration begun = now();
   const std::string hinge = hinge_of_direction(history, model, limited);
-  if (hinge.empty()) add_recording_hint(history, limited, verdict);
+  add_recording_hint(history, checker_of(model), limited, verdict);
   const Duration spent = now() - begun;
   verdict.explaining += spent;
   verdict.cost.time += spent;

@@ -64,19 +64,4 @@ Value plainly(const Value& value) {
   }
 }
 
-std::string_view type_name(const Value& value) {
-  switch (value.kind()) {
-    case Value::Kind::null: return "nil";
-    case Value::Kind::boolean: return "a boolean";
-    case Value::Kind::integer: return "a whole number";
-    case Value::Kind::real: return "a decimal number";
-    case Value::Kind::string: return "text";
-    case Value::Kind::keyword: return "a keyword";
-    case Value::Kind::list: return "a list";
-    case Value::Kind::map: return "a map";
-    case Value::Kind::tagged: return "a tagged value";
-  }
-  return "something else";
-}
-
 }  // namespace faultline

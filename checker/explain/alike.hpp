@@ -2,8 +2,6 @@
 // them may have meant the same.
 #pragma once
 
-#include <string_view>
-
 #include <faultline/value.hpp>
 
 namespace faultline {
@@ -11,8 +9,5 @@ namespace faultline {
 // What a value looks like, without its type: "1", 1.0 and :1 are 1, :a is "a", "true" is true; also inside of lists, sets
 // and maps. Values look alike if this is equal.
 Value plainly(const Value& value);
-
-// For people: "a whole number", "text", "a keyword", …
-std::string_view type_name(const Value& value);
 
 }  // namespace faultline

@@ -517,7 +517,7 @@ Anomaly explain(const History& history, const ModelView& model, const Items& ite
   const auto finished = [&](const Core& core, Anomaly anomaly) {
     anomaly = with_versions_applied(history, items, core, std::move(anomaly));
     anomaly = Explainer(history, model, items, core, engine, budget, is_overdue).with_prefix_of_sentence(anomaly);
-    return with_recording_remark(history, model, items, core.items, std::move(anomaly), engine, budget);
+    return with_other_read(history, model, items, core.items, std::move(anomaly), engine, budget);
   };
   if (auto shrunk = shrink_by_elements(history, model, items, engine, budget, is_overdue))
     return finished(shrunk->core, std::move(shrunk->anomaly));
@@ -547,8 +547,8 @@ std::optional<Anomaly> explain(const History& history, const ModelView& model, c
     shrunk.anomaly = with_versions_applied(history, excerpt.all_items(), shrunk.core, std::move(shrunk.anomaly));
   shrunk.anomaly = Explainer(history, model, excerpt.items, shrunk.core, engine, budget, is_overdue)
                        .with_prefix_of_sentence(shrunk.anomaly);
-  return with_recording_remark(history, model, excerpt.items, shrunk.core.items, std::move(shrunk.anomaly), engine,
-                               budget, &excerpt);
+  return with_other_read(history, model, excerpt.items, shrunk.core.items, std::move(shrunk.anomaly), engine, budget,
+                         &excerpt);
 }
 
 Anomaly explain_core(const History& history, const ModelView& model, const Items& items, const Core& core,
@@ -556,7 +556,7 @@ Anomaly explain_core(const History& history, const ModelView& model, const Items
   Anomaly anomaly = Explainer(history, model, items, core, engine, budget, budget.stop).run();
   anomaly = with_versions_applied(history, items, core, std::move(anomaly));
   anomaly = Explainer(history, model, items, core, engine, budget, budget.stop).with_prefix_of_sentence(anomaly);
-  return with_recording_remark(history, model, items, core.items, std::move(anomaly), engine, budget);
+  return with_other_read(history, model, items, core.items, std::move(anomaly), engine, budget);
 }
 
 }  // namespace faultline

@@ -1,21 +1,18 @@
-// What a violation owes to how the history was recorded rather than to the system: answers that were lost and recorded as
-// fail, values that differ by their type alone, an initial value that nobody named.
+// What a history's recording leaves open: which of two reads is wrong, and whether a failure had an effect.
 //
-// Nothing here is guessed. The same engine judges the key again, recorded as it may have been meant; only what it then
-// proves is said, within the budget. The verdict stays what it is: it is about the history that was given.
+// The verdict stays what it is: it is about the history that was given. recording_hints.hpp says what to record otherwise.
 #pragma once
-
-#include <string>
 
 #include "registers/key_excerpt.hpp"
 
 namespace faultline {
 
-// Adds a sentence to the anomaly's own, if there is one to add. `items` are those of the key, `core` those that the
-// anomaly was explained with. If `excerpt` is not null, `items` are only those that it has.
-Anomaly with_recording_remark(const History& history, const ModelView& model, const Items& items, const Items& core,
-                              Anomaly anomaly, const Engine& engine, const Budget& budget,
-                              const KeyExcerpt* excerpt = nullptr);
+// The anomaly blames one operation. This adds a sentence if the same engine proves, within the budget, that another read of
+// the core may be the wrong one. `items` are those of the key, `core` those that the anomaly was explained with. If
+// `excerpt` is not null, `items` are only those that it has.
+Anomaly with_other_read(const History& history, const ModelView& model, const Items& items, const Items& core,
+                        Anomaly anomaly, const Engine& engine, const Budget& budget,
+                        const KeyExcerpt* excerpt = nullptr);
 
 // Whether a live run of Faultline recorded the history. Its keys begin empty, and it has no option --initial.
 bool is_of_live_run(const History& history);

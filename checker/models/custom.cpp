@@ -14,6 +14,7 @@
 #include "plain.hpp"
 #include "proof/digest.hpp"
 #include "proof/given_model.hpp"
+#include "recording_hints.hpp"
 
 namespace faultline {
 namespace {
@@ -162,8 +163,13 @@ Result<Verdict> detail::check_model(const History& history, const CustomModel& m
 Result<Verdict> check(const History& history, const CustomModel& model, const CheckOptions& options) {
   if (auto known = refuse_unknown_functions(history, model); !known) return known.error();
   const CustomModel neutral{.name = std::string(neutral_model_name), .accepts = {}, .make_space = model.make_space};
-  auto verdict = search_custom(history, neutral, with_clock(options));
+  const Checker search = [&](const History& events, const CheckOptions& how) {
+    return search_custom(events, neutral, how);
+  };
+  const CheckOptions timed = with_clock(options);
+  auto verdict = search(history, timed);
   if (!verdict) return verdict;
+  add_timeout_hint(history, search, timed, verdict.value());
   verdict.value().model = model.name;
   verdict.value().custom_model = std::make_shared<const CustomModel>(model);
   return verdict;

@@ -199,8 +199,7 @@ TEST(Semantics, AVerdictThatHangsOnADirectionOrATypeSaysSo) {
   h.ok(h.invoke(0, "write", 1));
   h.ok(h.invoke(0, "read"), 1.0);
   const std::string reason = judged(h, "register").reason;
-  EXPECT_NE(reason.find("1 was written as a whole number"), std::string::npos) << reason;
-  EXPECT_NE(reason.find("1.0 was read as a decimal number"), std::string::npos) << reason;
+  EXPECT_NE(reason.find("1 and 1.0 differ by their type"), std::string::npos) << reason;
 }
 
 TEST(Semantics, KeysAreJudgedEachForItselfAndTheWorstComesFirst) {

@@ -5,7 +5,6 @@
 #include <faultline/explain.hpp>
 #include <faultline/rng.hpp>
 
-#include "checker/explain/alike.hpp"
 #include "checker/explain/recording.hpp"
 #include "support.hpp"
 #include "tests/checker/histories/tiny.hpp"
@@ -35,8 +34,8 @@ History read_of_failed_write(const Value& error) {
 TEST(Recording, AWriteThatTimedOutIsToBeRecordedAsInfo) {
   const std::string sentence = sentence_of(read_of_failed_write("timeout"), "register");
   EXPECT_TRUE(says(sentence,
-                   "Event 3 records write 2 as fail, but \"timeout\" does not prove that it had no effect: "
-                   "record such outcomes as info, and the history has a legal order."))
+                   "An operation is recorded as fail (event 3), but \"timeout\" does not prove that it had no effect: "
+                   "record such outcomes as info, and the history passes."))
       << sentence;
 }
 
@@ -59,7 +58,7 @@ TEST(Recording, AFailureOfAModelOfOnesOwnIsJudgedByTheExampleOfOthers) {
   h.ok(h.invoke(1, "look"), 5);
   const Verdict verdict = check_linearizable(Balance(), h);
   ASSERT_EQ(verdict.anomalies.size(), 1U);
-  EXPECT_TRUE(says(verdict.reason, "Event 3 records deposit 4 as fail")) << verdict.reason;
+  EXPECT_TRUE(says(verdict.reason, "An operation is recorded as fail (event 3)")) << verdict.reason;
 }
 
 TEST(Recording, AWriteThatWasRefusedIsNoExcuse) {
@@ -74,7 +73,7 @@ TEST(Recording, AViolationThatRemainsIsNotExcusedByATimeout) {
   h.ok(h.invoke(1, "read"), 1);
   h.ok(h.invoke(2, "read"), 2);
   const std::string sentence = sentence_of(h, "register");
-  EXPECT_FALSE(says(sentence, "and the history has a legal order")) << sentence;
+  EXPECT_FALSE(says(sentence, "as info")) << sentence;
 }
 
 TEST(Recording, ErrorsThatLoseTheAnswerAreKnownByWhatTheySay) {
@@ -99,9 +98,9 @@ TEST(Recording, ValuesOfTwoTypesAreNamedWhereTheyWouldFit) {
     h.ok(h.invoke(0, "write", written));
     h.ok(h.invoke(1, "read"), seen);
     const std::string sentence = sentence_of(h, "register");
-    EXPECT_TRUE(says(sentence, written.to_string() + " was written as " + std::string(type_name(written)))) << sentence;
-    EXPECT_TRUE(says(sentence, seen.to_string() + " was read as " + std::string(type_name(seen)))) << sentence;
-    EXPECT_TRUE(says(sentence, "and the history has a legal order")) << sentence;
+    const auto [first, second] = std::minmax(written, seen);
+    EXPECT_TRUE(says(sentence, first.to_string() + " and " + second.to_string() + " differ by their type")) << sentence;
+    EXPECT_TRUE(says(sentence, "and the history passes")) << sentence;
   }
 }
 
@@ -118,7 +117,7 @@ TEST(Recording, AnInitialValueOfAnotherTypeIsNamed) {
   History h;
   h.ok(h.invoke(0, "read"), "0");
   const std::string sentence = sentence_of(h, "register", {.initial = 0});
-  EXPECT_TRUE(says(sentence, "The initial value 0 is a whole number, \"0\" was read as text")) << sentence;
+  EXPECT_TRUE(says(sentence, "0 and \"0\" differ by their type")) << sentence;
 }
 
 TEST(Recording, AnElementOfAnotherTypeIsNamed) {
@@ -126,7 +125,7 @@ TEST(Recording, AnElementOfAnotherTypeIsNamed) {
   h.ok(h.invoke(0, "enqueue", 7));
   h.ok(h.invoke(1, "dequeue"), "7");
   const std::string sentence = sentence_of(h, "fifo-queue");
-  EXPECT_TRUE(says(sentence, "7 was enqueued as a whole number")) << sentence;
+  EXPECT_TRUE(says(sentence, "7 and \"7\" differ by their type")) << sentence;
 }
 
 TEST(Recording, AnInitialValueThatNobodyNamedIsAskedFor) {
@@ -134,9 +133,31 @@ TEST(Recording, AnInitialValueThatNobodyNamedIsAskedFor) {
   h.ok(h.invoke(0, "read"), 0);
   h.ok(h.invoke(0, "write", 1));
   h.ok(h.invoke(1, "read"), 1);
-  EXPECT_TRUE(says(sentence_of(h, "register"), "pass --initial 0: then the history has a legal order."));
+  EXPECT_TRUE(says(sentence_of(h, "register"), "pass --initial 0: then the history passes."));
   h.ok(h.invoke(1, "read"), 9);
   EXPECT_FALSE(says(sentence_of(h, "register"), "--initial"));
+}
+
+TEST(Recording, AnInitialValueIsAskedForAlthoughItIsWrittenLater) {
+  History h;
+  h.ok(h.invoke(0, "read"), 0);
+  h.ok(h.invoke(0, "write", 0));
+  EXPECT_TRUE(says(sentence_of(h, "register"), "pass --initial 0: then the history passes."));
+}
+
+TEST(Recording, AHintIsTestedOnTheRefutedKeyAloneHoweverLongTheHistory) {
+  History h;
+  const auto add = [&h](const Value& key, const char* f, const Value& value, EventType outcome) {
+    const Event call{.process = 0, .f = f, .key = key, .value = f == std::string_view("read") ? Value() : value};
+    Event answer = outcome == EventType::fail ? call.with("error", "timeout") : call;
+    answer.type = outcome;
+    answer.value = value;
+    FL_ASSERT(h.append(call).ok() && h.append(answer).ok());
+  };
+  add("x", "write", 2, EventType::fail);
+  add("x", "read", 2, EventType::ok);
+  for (std::int64_t i = 0; i < 110'000; ++i) add(i / 1000, "write", i, EventType::ok);
+  EXPECT_TRUE(says(sentence_of(h, "register"), "as info, and the operations on x pass."));
 }
 
 // Every failure whose answer may have been lost, as info.
@@ -157,11 +178,10 @@ TEST(Recording, IsSaidToMakeItLegalExactlyWhereItDoes) {
     for (std::uint64_t seed = 0; seed < scaled(1500U); ++seed) {
       Rng rng = Rng(seed).fork(model);
       const History history = test::tiny_history(model, rng, 6);
-      const Judged judged = judge(history, model);
-      if (judged.kind != VerdictKind::invalid) continue;
+      if (judge(history, model).kind != VerdictKind::invalid) continue;
       const bool legal = judge(with_lost_answers_open(history), model).kind == VerdictKind::valid;
-      const std::string& sentence = judged.anomalies.front().sentence;
-      const bool said = says(sentence, "as info, and the history has a legal order");
+      const std::string sentence = sentence_of(history, model);
+      const bool said = says(sentence, "as info, and the history passes");
       ASSERT_EQ(said, legal) << model << " seed " << seed << "\n" << test::to_text(history) << sentence;
       (legal ? excused : remaining) += 1;
     }

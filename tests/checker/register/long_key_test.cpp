@@ -106,9 +106,7 @@ TEST(LongKey, AHintAboutAllOperationsIsTestedOnAll) {
       history.ok(history.invoke(1, "read"), has_second_violation && i == 10'000 ? -1 : i);
     }
     const std::string reason = check(history, "register").value().reason;
-    const std::string ending =
-        has_second_violation ? "the history has no legal order." : "the history has a legal order.";
-    EXPECT_TRUE(reason.ends_with(ending)) << reason;
+    EXPECT_EQ(reason.ends_with("as info, and the history passes."), !has_second_violation) << reason;
   }
 }
 

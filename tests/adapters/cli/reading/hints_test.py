@@ -132,8 +132,8 @@ ABOUT_OUTCOMES = [
 ]
 
 ABOUT_MODELS = [
-    Hint(read('4') + WRITTEN, 'initial value, pass @', 0),
-    Hint(read('"four"') + WRITTEN, 'initial value, pass @', 0),
+    Hint(read('4') + WRITTEN, 'there before the test, pass @', 0),
+    Hint(read('"four"') + WRITTEN, 'there before the test, pass @', 0),
     Hint(read(':four') + WRITTEN, 'before the test, pass @', 0, '--consistency sequential'),
     Hint(call('txn', '[[:r 1 nil]]', '[[:r 1 4]]') + call('txn', '[[:w 1 5]]') + call('txn', '[[:r 1 nil]]', '[[:r 1 5]]'),
          'before the test, pass @', 0),
