@@ -3,12 +3,11 @@
 #include <faultline/assert.hpp>
 
 #include <algorithm>
+#include <ranges>
 
 namespace faultline::sim {
 
 namespace {
-
-std::uint64_t pages_of(std::uint64_t bytes) { return (bytes + page_size - 1) / page_size; }
 
 std::uint64_t different_pages(const SparseBytes& a, const SparseBytes& b) {
   std::uint64_t count = 0;
@@ -34,14 +33,14 @@ void Inode::write(std::uint64_t offset, std::string_view bytes) {
   if (bytes.empty()) return;
   if (offset > cache_.size()) truncate(offset);
   cache_.write(offset, bytes);
-  log_.push_back({Record::Kind::write, offset, bytes.size(), log_bytes_.size()});
+  log_.push_back({{.resizes = false, .offset = offset, .length = bytes.size()}, log_bytes_.size()});
   log_bytes_ += bytes;
   if (log_bytes_.size() > most_unsynced_bytes) sync();
 }
 
 void Inode::truncate(std::uint64_t length) {
   if (length == cache_.size()) return;
-  log_.push_back({Record::Kind::resize, length, cache_.size(), 0});
+  log_.push_back({{.resizes = true, .offset = length, .length = cache_.size()}});
   cache_.resize(length);
 }
 
@@ -55,7 +54,7 @@ void Inode::sync() {
       // The whole page is written, with what was not durable in it.
       from = from / page_size * page_size;
       to = std::min<std::uint64_t>(pages_of(to) * page_size, cache_.size());
-      ghosts_.erase(ghosts_.lower_bound(record.first_page()), ghosts_.lower_bound(pages_of(record.end_byte())));
+      ghosts_.erase(ghosts_.lower_bound(record.first_page()), ghosts_.lower_bound(record.end_page()));
     }
     if (from < to) durable_.copy(cache_, from, to);
   }
@@ -112,7 +111,7 @@ void Inode::cut(std::uint64_t length) {
 
 std::uint64_t Inode::lose(PowerLoss loss, Rng& rng) {
   if (loss == PowerLoss::keep || is_clean()) return 0;
-  SparseBytes image = loss == PowerLoss::torn ? torn(rng) : loss == PowerLoss::reordered ? reordered(rng) : durable_;
+  SparseBytes image = image_after(loss, rng);
   const std::uint64_t pages = different_pages(image, cache_);
   durable_ = image;
   cache_ = std::move(image);
@@ -122,91 +121,33 @@ std::uint64_t Inode::lose(PowerLoss loss, Rng& rng) {
   return pages;
 }
 
-// What the record does to [from, to) of the image, which is long enough.
-void Inode::redo(const Record& record, std::uint64_t from, std::uint64_t to, SparseBytes& image) const {
-  from = std::max(from, record.first_byte());
-  to = std::min<std::uint64_t>({to, record.end_byte(), image.size()});
-  if (from >= to) return;
-  if (record.kind == Record::Kind::resize) {
-    image.zero(from, to);
-  } else {
-    image.write(from, std::string_view(log_bytes_).substr(record.at + (from - record.offset), to - from));
-  }
-}
-
-// A page that was dropped comes back as it read when it is written again.
-void Inode::wake_ghosts(const Record& record, SparseBytes& image) const {
-  for (auto ghost = ghosts_.lower_bound(record.first_page());
-       ghost != ghosts_.end() && ghost->first * page_size < record.end_byte(); ++ghost) {
+void Inode::wake_ghosts(std::uint64_t first_page, std::uint64_t end_page, SparseBytes& image) const {
+  for (auto ghost = ghosts_.lower_bound(first_page); ghost != ghosts_.end() && ghost->first < end_page; ++ghost) {
     const std::uint64_t at = ghost->first * page_size;
     if (at < image.size()) image.write(at, std::string_view(ghost->second).substr(0, image.size() - at));
   }
 }
 
-SparseBytes Inode::torn(Rng& rng) const {
-  const std::size_t whole = rng.below(log_.size() + 1);
+SparseBytes Inode::image_after(PowerLoss loss, Rng& rng) const {
   SparseBytes image = durable_;
-  std::set<std::uint64_t> awake;
-  for (std::size_t i = 0; i < whole; ++i) {
-    const Record& record = log_[i];
-    if (record.kind == Record::Kind::resize) {
-      image.resize(record.offset);
-      continue;
-    }
-    if (record.end_byte() > image.size()) image.resize(record.end_byte());
-    if (!ghosts_.empty() && awake.insert(record.first_page()).second) wake_ghosts(record, image);
-    redo(record, 0, image.size(), image);
-  }
-  if (whole == log_.size() || log_[whole].kind == Record::Kind::resize) return image;
-  const Record& next = log_[whole];
-  for (std::uint64_t at = next.offset / sector_size * sector_size; at < next.end_byte(); at += sector_size) {
-    if (!rng.chance(0.5)) continue;
-    const std::uint64_t end = std::min(at + sector_size, next.end_byte());
-    if (end > image.size()) image.resize(end);
-    redo(next, at, end, image);
+  const auto bytes_of = [&](const Record& write) {
+    return std::string_view(log_bytes_).substr(write.at, write.length);
+  };
+  FileLoss<Record, SparseBytes> file{
+      .log = log_, .bytes_of = bytes_of, .image = image, .size = image.size(), .rng = rng};
+  if (loss == PowerLoss::torn) {
+    std::set<std::uint64_t> awake;
+    file.tear([&](const Record& record) {
+      if (record.resizes || ghosts_.empty() || !awake.insert(record.first_page()).second) return;
+      wake_ghosts(record.first_page(), record.end_page(), image);
+    });
+  } else if (loss == PowerLoss::reordered) {
+    std::uint64_t pages = 0;
+    for (const Record& record : log_) pages = std::max(pages, record.end_page());
+    file.reorder(std::views::iota(std::uint64_t{0}, pages),
+                 [&](std::uint64_t page) { wake_ghosts(page, page + 1, image); });
   }
   return image;
-}
-
-SparseBytes Inode::reordered(Rng& rng) const {
-  const std::size_t version = rng.below(log_.size() + 1);  // of the size
-  std::uint64_t size = durable_.size();
-  std::uint64_t longest = size;
-  for (std::size_t i = 0; i < log_.size(); ++i) {
-    const Record& record = log_[i];
-    const std::uint64_t now = record.kind == Record::Kind::resize
-                                  ? record.offset
-                                  : std::max(record.end_byte(), i < version ? size : std::uint64_t{0});
-    if (i < version) size = now;
-    longest = std::max({longest, now, record.end_byte()});
-  }
-  SparseBytes image = durable_;
-  image.resize(longest);
-  for (std::uint64_t page = 0; page < pages_of(longest); ++page) reorder_page(page, rng, image);
-  image.resize(size);
-  return image;
-}
-
-void Inode::reorder_page(std::uint64_t page, Rng& rng, SparseBytes& image) const {
-  const std::uint64_t from = page * page_size;
-  const std::uint64_t to = from + page_size;
-  std::vector<const Record*> versions;
-  for (const Record& record : log_) {
-    if (record.first_byte() < to && record.end_byte() > from) versions.push_back(&record);
-  }
-  if (versions.empty()) return;
-  const std::size_t kept = rng.below(versions.size() + 1);
-  for (std::size_t i = 0; i < kept; ++i) {
-    if (i == 0) {
-      if (const auto ghost = ghosts_.find(page); ghost != ghosts_.end())
-        image.write(from, std::string_view(ghost->second).substr(0, image.size() - from));
-    }
-    redo(*versions[i], from, to, image);
-  }
-  if (kept == versions.size() || !rng.chance(0.25)) return;
-  for (std::uint64_t at = from; at < to; at += sector_size) {
-    if (rng.chance(0.5)) redo(*versions[kept], at, at + sector_size, image);
-  }
 }
 
 // --- folders ----------------------------------------------------------------------------------------------------------

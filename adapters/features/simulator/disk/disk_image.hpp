@@ -11,6 +11,7 @@
 #include <faultline/action.hpp>
 #include <faultline/rng.hpp>
 
+#include "nemesis/power_loss.hpp"
 #include "sparse_bytes.hpp"
 
 #include <cstdint>
@@ -22,9 +23,6 @@
 #include <vector>
 
 namespace faultline::sim {
-
-inline constexpr std::uint64_t page_size = 4096;
-inline constexpr std::uint64_t sector_size = 512;
 
 using action::PowerLoss;
 
@@ -57,25 +55,14 @@ class Inode {
   bool was_open = false;   // when the last boot ended
 
  private:
-  struct Record {
-    enum class Kind : std::uint8_t { write, resize } kind = Kind::write;
-    std::uint64_t offset = 0;  // resize: the new size
-    std::uint64_t length = 0;  // resize: the old size
-    std::uint64_t at = 0;      // write: of its bytes in log_bytes_
-    [[nodiscard]] std::uint64_t first_page() const { return first_byte() / page_size; }
-    [[nodiscard]] std::uint64_t first_byte() const { return kind == Kind::write || offset < length ? offset : length; }
-    [[nodiscard]] std::uint64_t end_byte() const {
-      return kind == Kind::write ? offset + length : (offset < length ? length : offset);
-    }
+  struct Record : FileChange {
+    std::uint64_t at = 0;  // of a write's bytes in log_bytes_
   };
   // Beyond this the kernel would have written back long ago.
   static constexpr std::uint64_t most_unsynced_bytes = 4 << 20;
 
-  void redo(const Record& record, std::uint64_t from, std::uint64_t to, SparseBytes& image) const;
-  void wake_ghosts(const Record& record, SparseBytes& image) const;
-  [[nodiscard]] SparseBytes torn(Rng& rng) const;
-  [[nodiscard]] SparseBytes reordered(Rng& rng) const;
-  void reorder_page(std::uint64_t page, Rng& rng, SparseBytes& image) const;
+  void wake_ghosts(std::uint64_t first_page, std::uint64_t end_page, SparseBytes& image) const;
+  [[nodiscard]] SparseBytes image_after(PowerLoss loss, Rng& rng) const;
   [[nodiscard]] std::set<std::uint64_t> dirty_pages() const;
 
   SparseBytes cache_;

@@ -1,13 +1,12 @@
 // FileLog: what was done to one file since its last sync, and so what it may read as after a power loss. Pure: it neither reads nor writes
 // files, but computes on the pages that were touched.
 //
-// The records hold the old bytes and the new ones, so that the durable pages are those of now, undone record by record. The model is that of
-// the simulator's disk (adapters/features/simulator/disk/disk_image.hpp), which holds both states instead.
+// The records hold the old bytes and the new ones, so that the durable pages are those of now, undone record by record. The simulator's disk
+// (adapters/features/simulator/disk/disk_image.hpp) holds both states instead. Both lose them by nemesis/power_loss.hpp.
 #pragma once
 
 #include <faultline/live/disk.hpp>
 
-#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -15,10 +14,9 @@
 #include <string_view>
 #include <vector>
 
-namespace faultline::live::disk {
+#include "nemesis/power_loss.hpp"
 
-inline constexpr std::uint64_t page_size = 4096;
-inline constexpr std::uint64_t sector_size = 512;
+namespace faultline::live::disk {
 
 // The touched pages of a file, each a whole one, with zeros behind the end of the file.
 struct Pages {
@@ -26,7 +24,7 @@ struct Pages {
   std::map<std::uint64_t, std::string> pages;
 
   // Of untouched pages nothing is known, so nothing is changed there.
-  void put(std::uint64_t offset, std::string_view bytes);
+  void write(std::uint64_t offset, std::string_view bytes);
   void zero(std::uint64_t from, std::uint64_t to);
   void resize(std::uint64_t to);
 };
@@ -56,21 +54,10 @@ class FileLog {
   [[nodiscard]] Pages evict_dropped(const Pages& now) const;
 
  private:
-  struct Record {
-    bool resizes = false;
-    std::uint64_t offset = 0;  // resizes: the new size
+  struct Record : FileChange {
     std::uint64_t old_size = 0;
     std::string old;
     std::string bytes;
-    [[nodiscard]] std::uint64_t first_byte() const { return resizes ? std::min(offset, old_size) : offset; }
-    [[nodiscard]] std::uint64_t end_byte() const {
-      return resizes ? std::max(offset, old_size) : offset + bytes.size();
-    }
-    [[nodiscard]] std::uint64_t first_page() const { return first_byte() / page_size; }
-    [[nodiscard]] std::uint64_t end_page() const { return (end_byte() + page_size - 1) / page_size; }
-    [[nodiscard]] std::uint64_t size_after(std::uint64_t before) const {
-      return resizes ? offset : std::max(before, end_byte());
-    }
   };
   struct Ghost {
     std::string durable;
@@ -80,13 +67,9 @@ class FileLog {
   void add(Record record);
   [[nodiscard]] std::set<std::uint64_t> dirty() const;
   static void undo(const Record& record, Pages& image);
-  static void redo(const Record& record, std::uint64_t from, std::uint64_t to, Pages& image);
   void wake(std::uint64_t page, Pages& image) const;
   [[nodiscard]] Pages before_log(const Pages& now) const;
   [[nodiscard]] Pages durable(const Pages& now) const;
-  void tear(Pages& image, Rng& rng) const;
-  void reorder(Pages& image, Rng& rng) const;
-  void reorder_page(std::uint64_t page, Pages& image, Rng& rng) const;
 
   std::vector<Record> log_;
   std::uint64_t bytes_ = 0;
