@@ -1,7 +1,6 @@
 #include "judged_model.hpp"
 
 #include "counter_ranges.hpp"
-#include "counting/register_returns.hpp"
 #include "cumulative/cumulative.hpp"
 #include "ledgers.hpp"
 #include "models/kv_register.hpp"
@@ -40,9 +39,8 @@ JudgedModel judged(const AnyModel& model, const Value& initial, const History& h
     if (const PlainModel* cumulative = as_cumulative(model)) return sweep(*cumulative, items, max_steps, stop);
     return with_concrete(model, [&](const auto& m) { return brute_force_with_memo(m, items, max_steps, stop); });
   };
-  judged.proves_itself = [model, initial, kind = judged.kind](const Items& items) {
-    return value_returns_too_often(items, kind, kv_initial(model).value_or(initial)) ||
-           with_concrete(model, [&](const auto& m) { return counts_out(m, items, initial); });
+  judged.proves_itself = [model, initial](const Items& items) {
+    return with_concrete(model, [&](const auto& m) { return counts_out(m, items, initial); });
   };
   judged.initial = kv_initial(model).value_or(initial);
   return judged;

@@ -23,11 +23,10 @@
 #include "judged_model.hpp"
 #include "models/custom.hpp"
 #include "models/delete_answers.hpp"
-#include "models/kv_register.hpp"
 #include "models/set_answers.hpp"
 #include "models/words.hpp"
-#include "mvcc/old_certificates.hpp"
 #include "mvcc/verifier/verify.hpp"
+#include "stored/old_certificates.hpp"
 #include "txn/verifier/verify.hpp"
 #include "weak/updates.hpp"
 #include "weak/weak.hpp"
@@ -459,7 +458,7 @@ Objection mistaken_identity(const History& history, const Certificate& certifica
                        certificate.events, certificate.operations, events, history.operation_count());
   }
   const auto is_about = [&](const History& one) { return certificate.history_digest == digest_of(one); };
-  if (!is_about(history) && !(certificate.mvcc && is_about(mvcc::as_first_converted(history))))
+  if (!is_about(history) && !(certificate.mvcc && is_about(stored::as_first_converted(history))))
     return "the certificate belongs to another history: the digests of the events differ";
   if (certificate.claim_digest != claim_digest_of(certificate)) {
     return "the verdict, the model or its options are not those the certificate was made for";
@@ -484,54 +483,15 @@ Result<Verification> verify_orders(const History& history, const Certificate& cl
   return run_on(versioned.value().history);
 }
 
-bool has_outcome(const Result<Verification>& result, Verification::Outcome outcome) {
-  return result && result.value().outcome == outcome;
-}
-
-// Verifies a new order instead of the claim's own. Nullopt if there is none.
-std::optional<Result<Verification>> verify_new_order(const History& history, const Certificate& claim,
-                                                     const VerifyOptions& options) {
-  const auto renewed = check(history, claim.model,
-                             {.initial = claim.initial,
-                              .failed_cas = claim.failed_cas,
-                              .nil_read = claim.nil_read,
-                              .cancelled = options.stop,
-                              .certify = true,
-                              .explain = false,
-                              .returns = claim.returns});
-  if (!renewed || renewed.value().kind != VerdictKind::valid) return std::nullopt;
-  return verify_orders(history, claim, options, nullptr, &renewed.value().by_key);
-}
-
-// The orders of a stored certificate may put a call after an expiry that it cannot have seen, or take "" for a missing
-// key, as earlier versions did. Its verdict is confirmed if it also holds by today's rules.
-std::optional<Result<Verification>> verify_without_orders(const History& history, Certificate claim,
-                                                          const VerifyOptions& options) {
-  if (claim.kind == VerdictKind::valid) return verify_new_order(history, claim, options);
-  for (KeyProof& proof : claim.keys) proof.order.clear();
-  std::erase_if(claim.keys, [](const KeyProof& proof) { return proof.kind != VerdictKind::invalid; });
-  return verify_orders(history, claim, options, nullptr);
-}
-
-// The order of a stored certificate may ignore what add, remove and delete answered, as earlier versions did. Such a
-// certificate is confirmed if a new order that respects the answers is found, and verified. A core holds anyway.
-Result<Verification> verify_with_answers(const History& history, const Certificate& claim,
-                                         const VerifyOptions& options) {
-  auto result = verify_orders(history, claim, options, nullptr);
-  if (!has_outcome(result, Verification::Outcome::rejected)) return result;
-  History unanswered;
-  for (EventIndex i = 0; i < history.size(); ++i) {
-    Event event = history.event(i);
-    const bool is_answer = event.type == EventType::ok && event.process >= 0;
-    const bool changes_set = is_answer && claim.model == Set::name && (event.f == "add" || event.f == "remove");
-    if (changes_set && !set_answer(history, history.operation_of(i)).is_null()) event.value = {};
-    if (is_answer && event.f == "delete") event.value = {};
-    FL_ASSERT(unanswered.append(std::move(event)).ok());
-  }
-  auto without_answers = verify_orders(unanswered, claim, options, nullptr);
-  if (!has_outcome(without_answers, Verification::Outcome::confirmed)) return result;
-  if (claim.kind == VerdictKind::invalid) return without_answers;
-  return verify_new_order(history, claim, options).value_or(result);
+Result<Verification> verify_claim(const History& history, const Certificate& claim, const VerifyOptions& options,
+                                  const GivenModel* given) {
+  if (claim.mvcc && claim.model == mvcc_model) return mvcc::verifier::verify(history, *claim.mvcc, claim.kind, options);
+  if (claim.isolation &&
+      (has_weaker_levels(claim.model) || weak::has_updates(claim.model) || weak::has_messages(claim.model)))
+    return weak::verify_stored(history, claim, options);
+  if (claim.isolation && claim.model == transactions_model)
+    return txn::verifier::verify(history, *claim.isolation, claim.kind, claim.initial, /*all=*/true, options);
+  return verify_orders(history, claim, options, given);
 }
 
 Result<Verification> verify_certificate(const History& history, const Certificate& certificate,
@@ -546,25 +506,10 @@ Result<Verification> verify_certificate(const History& history, const Certificat
     result.reason = "the verdict is unknown: there is nothing to verify";
     return result;
   }
-  if (certificate.mvcc && certificate.model == mvcc_model) {
-    if (certificate.has_partial_causes && certificate.kind == VerdictKind::valid)
-      return mvcc::verify_partial_causes(history, *certificate.mvcc, options);
-    return mvcc::verifier::verify(history, *certificate.mvcc, certificate.kind, options);
-  }
-  if (certificate.isolation && (has_weaker_levels(certificate.model) || weak::has_updates(certificate.model) ||
-                                weak::has_messages(certificate.model)))
-    return weak::verify_stored(history, certificate, options);
-  if (certificate.isolation && certificate.model == transactions_model)
-    return txn::verifier::verify(history, *certificate.isolation, certificate.kind, certificate.initial, /*all=*/true,
-                                 options);
-  const bool has_deletes = given == nullptr && std::ranges::count(history.functions(), "delete") > 0;
-  const bool has_answers = has_deletes || (certificate.model == Set::name && has_set_answers(history));
-  auto verified = has_answers ? verify_with_answers(history, certificate, options)
-                              : verify_orders(history, certificate, options, given);
-  const bool is_rejected_kv =
-      given == nullptr && certificate.model == Kv::name && has_outcome(verified, Verification::Outcome::rejected);
-  if (!is_rejected_kv || is_plain_kv(history)) return verified;
-  return verify_without_orders(history, certificate, options).value_or(verified);
+  if (given != nullptr) return verify_claim(history, certificate, options, given);
+  return stored::verify_upgraded(history, certificate, options, [&](const History& events, const Certificate& claim) {
+    return verify_claim(events, claim, options, nullptr);
+  });
 }
 
 Result<Verification> verify_verdict(const History& history, const Verdict& verdict, const CheckOptions& reached_with,

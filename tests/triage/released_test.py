@@ -2,6 +2,8 @@
 
 released/ has a hunt and a campaign of the store by version 0.1, without their runs and pages. released/0.2 has a bundle, a regression
 test and a campaign history by commit 0b0b26db. released/unnamed-faults is a campaign of raftd by commit c4b767be.
+released/certificates has histories with their certificates by commit 86842b31, in the formats of c4b767be. prices.counted.json is one
+of them without its prices, as 8f83157c wrote such a core. tests/reports/recorded_facts_test.cpp reads released/verdicts.
 """
 import json
 import shutil
@@ -37,6 +39,11 @@ class Released(WithStore):
         self.assertEqual({one['id'] for one in json.loads(self.sh('faultline merge hunt --json', 1))['findings']}, {CRASH, ANOMALY})
         merged = json.loads(self.sh('faultline merge matrix --out again --history nights --json', 1))
         self.assertEqual(([one['class'] for one in merged['findings']], merged['new']), (['never-written', 'crashed'], 0))
+
+    def test_its_certificates_verify(self):
+        for name in ('order', 'read-with', 'sequential', 'transactions', 'prices', 'elements'):
+            self.expect(f'faultline verify certificates/{name}.jsonl certificates/{name}.certificate.json', 0, 'confirmed: ')
+        self.expect('faultline verify certificates/prices.jsonl certificates/prices.counted.json', 0, '(?m)^confirmed: ')
 
     def test_its_findings_are_not_new_and_its_tables_accept_them(self):
         result = json.loads(self.sh('faultline campaign matrix.toml --out tonight --history nights --json', 1))

@@ -12,7 +12,6 @@
 #include "alternations.hpp"
 #include "checker/explain/classes/classify.hpp"
 #include "checker/proof/counting/priced_sweep.hpp"
-#include "checker/proof/counting/register_returns.hpp"
 #include "checker/register/order.hpp"
 #include "checker/register/prices/refuter.hpp"
 #include "oracle.hpp"
@@ -165,29 +164,18 @@ TEST_F(Prices, GuideABeamOnlyToLegalOrders) {
   EXPECT_GT(survived, scaled(20'000U) / 5);
 }
 
-// The certificates of version 0.6.0 rest on the count.
-TEST_F(Prices, RefuteWhateverTheCountOfReturnsDoes) {
-  std::size_t counted = 0;
-  for (std::uint64_t seed = 0; seed < scaled(10'000U); ++seed) {
-    Rng rng(seed);
-    const History history = arbitrary_history(rng, 8 + static_cast<std::int64_t>(seed % 3) * 8);
-    if (!value_returns_too_often(items_of_register(history), "cas-register", 0)) continue;
-    const RegisterProblem problem = compile(history, {.initial = 0});
-    ASSERT_TRUE(seed % 3 != 0 || !oracle::linearizable(problem)) << "seed " << seed;
-    ASSERT_TRUE(registers::find_refutation(problem, none, meter)) << "seed " << seed;
-    ++counted;
+// The certificates of version 0.6.0 have such cores, which are too large to search.
+TEST_F(Prices, AreFoundForTheCoresThatWereCounted) {
+  for (const int reads : {40, 400, 4000}) {
+    const History history = reads_go_round({.reads = reads});
+    KeyProof proof{.key = {}, .kind = VerdictKind::invalid, .order = {}, .core = {}, .context = {}};
+    for (OperationIndex o = 0; o < history.operation_count(); ++o)
+      (history.outcome(o) == Outcome::ok ? proof.core : proof.context).push_back(o);
+    const std::string text = to_json(make_certificate(history, "cas-register", {}, VerdictKind::invalid, {proof}));
+    EXPECT_EQ(text.find("prices"), std::string::npos);
+    const Verification found = verify(history, parse_certificate(text).value(), {.max_steps = 100'000}).value();
+    EXPECT_EQ(found.outcome, Verification::Outcome::confirmed) << reads << ": " << found.reason;
   }
-  EXPECT_GT(counted, scaled(10'000U) / 10);
-}
-
-TEST_F(Prices, AreNotNeededForTheCoresThatWereCounted) {
-  const History history = reads_go_round({.reads = 40});
-  KeyProof proof{.key = {}, .kind = VerdictKind::invalid, .order = {}, .core = {}, .context = {}};
-  for (OperationIndex o = 0; o < history.operation_count(); ++o)
-    (history.outcome(o) == Outcome::ok ? proof.core : proof.context).push_back(o);
-  const std::string text = to_json(make_certificate(history, "cas-register", {}, VerdictKind::invalid, {proof}));
-  EXPECT_EQ(text.find("prices"), std::string::npos);
-  EXPECT_EQ(verify(history, parse_certificate(text).value()).value().outcome, Verification::Outcome::confirmed);
 }
 
 TEST_F(Prices, InACertificateAreCheckedAndNotTrusted) {
