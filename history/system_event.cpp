@@ -4,7 +4,7 @@
 #include <array>
 
 #include "raft/rule_notes.hpp"
-#include "stored/system_events.hpp"
+#include "stored/notes.hpp"
 
 #include "faults/fault_doubts.hpp"
 #include "stored_fields.hpp"
@@ -63,12 +63,12 @@ std::vector<SystemEvent> events_of_kinds(const History& history, SystemEvent::Ki
     const auto kind = static_cast<SystemEvent::Kind>(name - system_event_names.begin());
     const Value& fields = history.value(note);
     if (kind < first || kind > last || !fields.get("nodes").is_list()) continue;
-    SystemEvent& event = events.emplace_back(stored_fields::read_stored<SystemEvent>(fields));
+    SystemEvent& event =
+        events.emplace_back(stored_fields::read_stored<SystemEvent>(stored::upgraded_system_event(kind, fields)));
     event.kind = kind;
     const Value& time = fields.get("time");
     event.time =
         time.is_integer() && time.as_integer() >= 0 ? Instant(Duration(time.as_integer())) : history.time(note);
-    stored::complete(event);
   }
   return events;
 }

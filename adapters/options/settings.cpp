@@ -29,6 +29,17 @@ namespace {
 
 Error all_problems(const std::vector<std::string>& problems) { return Error::bad_input(join(problems, "\n")); }
 
+// Earlier versions accepted `dwell`, to no effect, and version 0.8 had the mechanism netem.
+void upgrade_options_of_run(toml::table& options) {
+  if (!options["nemesis"].is_table()) return;
+  for (auto&& [package, node] : *options["nemesis"].as_table()) {
+    toml::table* parameters = node.as_table();
+    if (parameters == nullptr) continue;
+    parameters->erase("dwell");
+    if ((*parameters)["mechanism"] == "netem") parameters->erase("mechanism");
+  }
+}
+
 std::string suggestion(std::string_view word, const std::vector<std::string_view>& known) {
   const std::string_view near = meant_option(word, known);
   return near.empty() ? "" : fmt::format("; did you mean '{}'?", near);
@@ -355,9 +366,8 @@ void Settings::read_toml(const Result<std::string>& source, const std::string& p
         fmt::format("{0}: error: this is a description, not a configuration; pass it as --system {0}", path));
     return;
   }
-  std::error_code ignored;
-  const bool is_of_a_run =
-      std::filesystem::exists(std::filesystem::path(path).parent_path() / "history.jsonl", ignored);
+  if (std::error_code ignored; exists(std::filesystem::path(path).parent_path() / "history.jsonl", ignored))
+    upgrade_options_of_run(table);
   std::vector<std::string> packages;
   for (const auto& [key, node] : *chosen) {
     const std::string name(key.str());
@@ -371,9 +381,7 @@ void Settings::read_toml(const Result<std::string>& source, const std::string& p
           continue;
         }
         for (const auto& [parameter, setting] : *parameters.as_table()) {
-          if (parameter == "dwell" && is_of_a_run) continue;  // earlier versions accepted it, to no effect
           const auto* text = setting.as_string();
-          if (parameter == "mechanism" && is_of_a_run && text && **text == "netem") continue;  // 0.8 had it
           assign_dotted(fmt::format("nemesis.{}.{}", package.str(), parameter.str()), text ? **text : "",
                         place_of(path, parameter.source().begin), problems);
         }

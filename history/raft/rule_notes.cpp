@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "history/stored/rule_rows.hpp"
+#include "history/stored/notes.hpp"
 #include "history/stored_fields.hpp"
 #include "raft_rules.hpp"
 
@@ -106,10 +106,7 @@ Event summary_note(const MessageSummary& summary) { return rule_note(summary_not
 
 RuleViolation stored_violation(const Value& fields) {
   RuleViolation violation{.is_guess = true};
-  read_field(violation, fields, limits_of_note);
-  const auto lacks_request = [](const Value& row) { return row.get("request").is_null(); };
-  if (std::ranges::any_of(items_in(fields.get("rows")), lacks_request))
-    std::ranges::transform(violation.rows, violation.rows.begin(), stored::with_request);
+  read_field(violation, stored::upgraded_violation(fields), limits_of_note);
   return violation;
 }
 

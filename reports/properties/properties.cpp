@@ -8,7 +8,6 @@
 
 #include "history/stored_fields.hpp"
 #include "property_list.hpp"
-#include "stored/properties.hpp"
 #include "stored/verdict.hpp"
 #include "words.hpp"
 
@@ -136,8 +135,7 @@ void add_property(std::vector<Property>& sum, const Property& property) {
 }
 
 std::vector<Property> read_properties(std::string_view json) {
-  const auto parsed = parse_json(json);
-  return parsed ? stored::properties_in(parsed.value()) : std::vector<Property>();
+  return stored::properties_in(stored::parse_verdict(json));
 }
 
 std::vector<Property> stored::properties_in(const Value& verdict) {
@@ -145,7 +143,6 @@ std::vector<Property> stored::properties_in(const Value& verdict) {
   std::ranges::transform(stored_fields::items_in(verdict.get("properties")), std::back_inserter(properties),
                          stored_property);
   std::erase_if(properties, [](const Property& one) { return one.id.empty(); });
-  for (Property& property : properties) stored::complete(property);
   return properties;
 }
 

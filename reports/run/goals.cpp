@@ -13,7 +13,6 @@
 #include "goal_list.hpp"
 #include "history/stored_fields.hpp"
 #include "history/value_parts.hpp"
-#include "stored/goals.hpp"
 #include "stored/verdict.hpp"
 #include "words.hpp"
 
@@ -114,10 +113,7 @@ void add_goal(std::vector<TestGoal>& sum, const TestGoal& goal) {
   same->need = std::max(same->need, goal.need);
 }
 
-std::vector<TestGoal> read_goals(std::string_view json) {
-  const auto parsed = parse_json(json);
-  return parsed ? stored::goals_in(parsed.value()) : std::vector<TestGoal>();
-}
+std::vector<TestGoal> read_goals(std::string_view json) { return stored::goals_in(stored::parse_verdict(json)); }
 
 std::vector<TestGoal> stored::goals_in(const Value& verdict) {
   std::vector<TestGoal> goals;
@@ -131,9 +127,8 @@ std::vector<TestGoal> stored::goals_in(const Value& verdict) {
                      .count = stored_count(entry.get("count")),
                      .reason = as_string(entry.get("reason")),
                      .need = static_cast<TestGoal::Need>(need - goal_need_words.begin()),
+                     .check = as_string(entry.get("check")),
                      .is_missing_fault = entry.get("missing") == Value(true)});
-    const Value& check = entry.get("check");
-    goals.back().check = check.is_string() ? as_string(check) : stored::check_of(goals.back());
   }
   return goals;
 }

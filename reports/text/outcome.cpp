@@ -20,8 +20,8 @@ using stored_fields::as_string;
 
 namespace {
 
-Finding stored_finding(const Value& entry, std::string_view class_field) {
-  Finding finding{.detector = as_string(entry.get(class_field)),
+Finding stored_finding(const Value& entry) {
+  Finding finding{.detector = as_string(entry.get("class")),
                   .sentence = as_string(entry.get("sentence")),
                   .signature = as_string(entry.get("signature")),
                   .cause = as_string(entry.get("cause")),
@@ -40,18 +40,11 @@ Finding stored_finding(const Value& entry, std::string_view class_field) {
 
 std::vector<Finding> stored_findings(const Value& verdict) {
   std::vector<Finding> found;
-  const auto read = [&](std::string_view list, std::string_view class_field) {
-    for (const Value& entry : items_in(verdict.get(list))) {
-      Finding finding = stored_finding(entry, class_field);
-      const bool is_new = std::ranges::count(found, finding_name(finding), finding_name) == 0;
-      if (is_new && !finding.detector.empty()) found.push_back(std::move(finding));
-    }
-  };
-  read("findings", "class");
-  if (!found.empty()) return found;
-  // The earliest versions wrote no `findings`.
-  read("anomalies", "class");
-  read("observed", "detector");
+  for (const Value& entry : items_in(verdict.get("findings"))) {
+    Finding finding = stored_finding(entry);
+    const bool is_new = std::ranges::count(found, finding_name(finding), finding_name) == 0;
+    if (is_new && !finding.detector.empty()) found.push_back(std::move(finding));
+  }
   return found;
 }
 
@@ -93,8 +86,7 @@ RunOutcome outcome_of(const Conclusion& conclusion) {
 }
 
 RunOutcome read_outcome(std::string_view verdict_json) {
-  const auto parsed = parse_json(verdict_json);
-  return stored::outcome_in(parsed ? parsed.value() : Value());
+  return stored::outcome_in(stored::parse_verdict(verdict_json));
 }
 
 RunOutcome stored::outcome_in(const Value& verdict) {

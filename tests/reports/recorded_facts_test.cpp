@@ -3,14 +3,18 @@
 #include <faultline/formats.hpp>
 #include <faultline/identity.hpp>
 #include <faultline/node_cause.hpp>
+#include <faultline/outcome.hpp>
 
 #include <gtest/gtest.h>
+
+#include <fstream>
 
 #include "history/raft/rule_notes.hpp"
 #include "reports/properties/property_list.hpp"
 #include "reports/run/run_account.hpp"
 #include "reports/stored/versions.hpp"
 #include "reports/story.hpp"
+#include "tests/support/paths.hpp"
 
 namespace faultline::reports {
 namespace {
@@ -192,6 +196,25 @@ TEST_F(RecordedFacts, TheWordsOfAnEarlierVersionBecomeFields) {
             "effect");
   EXPECT_EQ(read_properties(R"({"properties":[{"id":"voters","count":1,"evidence":"3 → 2"}]})").at(0).evidence,
             "voters 3 → 2");
+}
+
+std::string released_verdict(const std::string& commit) {
+  std::ifstream file(source_path("tests/triage/released/verdicts/" + commit + ".json"));
+  return {std::istreambuf_iterator<char>(file), {}};
+}
+
+// Each of these releases rendered the same run. Those from d2949fb7 to 8f83157c did so exactly as 0b0b26db.
+TEST(ReleasedVerdicts, HaveTheirFindingAndTheChecksOfTheirGoals) {
+  for (const char* commit : {"b36a918", "9b47e71", "1eed7693", "0b0b26db", "fd803b84", "c4b767be"}) {
+    const RunOutcome outcome = read_outcome(released_verdict(commit));
+    ASSERT_EQ(outcome.findings.size(), 1U) << commit;
+    EXPECT_EQ(outcome.findings[0].detector, "two-holders") << commit;
+    EXPECT_EQ(exit_code(outcome), 1) << commit;
+  }
+  const std::vector<TestGoal> upgraded = read_goals(released_verdict("0b0b26db"));
+  EXPECT_EQ(upgraded.size(), 7U);
+  EXPECT_TRUE(
+      std::ranges::equal(upgraded, read_goals(released_verdict("fd803b84")), {}, &TestGoal::check, &TestGoal::check));
 }
 
 }  // namespace

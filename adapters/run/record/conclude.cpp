@@ -75,9 +75,8 @@ Remembered remembered(const RunDirectory& directory) {
   Remembered found{.versions = {}, .utc = {}, .failure = {}, .cut_short = true, .online = {}};
   const auto text = read_file(directory.file("verdict.json"));
   if (!text) return found;
-  const auto parsed = parse_json(text.value());
-  if (!parsed || !parsed.value().is_map()) return found;
-  const Value& verdict = parsed.value();
+  const Value verdict = stored::parse_verdict(text.value());
+  if (verdict.is_null()) return found;
   const RunOutcome outcome = stored::outcome_in(verdict);
   found.cut_short = outcome.is_interrupted;
   found.utc = as_string(verdict.get("utc"));

@@ -140,19 +140,27 @@ void list_details(auto& io, Record& record) {
   io.if_set("version", record.version);
 }
 
-std::vector<Finding> findings_in_line(const Value& line) {
-  const std::vector<std::string> classes = strings_in<std::vector<std::string>>(line.get("classes"));
-  if (!line.get("hash").is_null()) return simulated_findings(classes, as_string(line.get("sentence")));
-  std::vector<Finding> listed;
-  for (const char* list : {"of_history", "of_nodes"})
-    std::ranges::transform(items_in(line.get(list)), std::back_inserter(listed), finding_from);
-  // Campaigns of version 0.1 stored only the classes of anomalies.
-  std::vector<Finding> findings;
-  for (const std::string& name : classes) {
-    if (std::ranges::count(listed, name, &Finding::detector) == 0)
-      findings.push_back({.detector = name, .sentence = as_string(line.get("sentence"))});
+// Campaigns of version 0.1 stored only the classes of anomalies.
+Value upgraded_line(std::string_view text) {
+  const Value line = stored::parse_verdict(text);
+  std::vector<Value> findings;
+  for (const Value& name : items_in(line.get("classes"))) {
+    const auto has_class = [&name](const Value& finding) { return finding.get("class") == name; };
+    const auto is_in = [&](const char* list) { return std::ranges::any_of(items_in(line.get(list)), has_class); };
+    if (!is_in("of_history") && !is_in("of_nodes"))
+      findings.push_back(Value::map({{"class", name}, {"sentence", line.get("sentence")}}));
   }
-  std::ranges::move(listed, std::back_inserter(findings));
+  findings.append_range(items_in(line.get("of_history")));
+  return with_entry(line, "of_history", Value::list(std::move(findings)));
+}
+
+std::vector<Finding> findings_in_line(const Value& line) {
+  if (!line.get("hash").is_null())
+    return simulated_findings(strings_in<std::vector<std::string>>(line.get("classes")),
+                              as_string(line.get("sentence")));
+  std::vector<Finding> findings;
+  for (const char* list : {"of_history", "of_nodes"})
+    std::ranges::transform(items_in(line.get(list)), std::back_inserter(findings), finding_from);
   return findings;
 }
 
@@ -312,7 +320,7 @@ std::string to_line(Record record, bool with_measured) {
 }
 
 Result<Record> record_from(std::string_view line) {
-  const Value object = object_in(line);
+  const Value object = upgraded_line(line);
   const FieldReader io{object};
   Record record{.index = as_count(object.get("index")), .run = as_string(object.get("run"))};
   if (record.run.empty() || object.get("index").is_null())
@@ -332,7 +340,7 @@ Result<Record> record_from(std::string_view line) {
 
 Record read_outcome(const Matrix& matrix, const RunSpec& run, int exit_code, std::string_view printed) {
   Record record{.index = run.index, .run = run.id, .faults = asked_faults(run)};
-  const Value object = object_in(printed);
+  const Value object = stored::parse_verdict(printed);
   if (!object.is_map()) {
     record.sentence = fmt::format("it exited with {} and printed no result", exit_code);
     record.printed_nothing = true;

@@ -5,7 +5,6 @@
 #include "history/raft/raft_rules.hpp"
 #include "history/raft/rule_notes.hpp"
 #include "history/stored_fields.hpp"
-#include "reports/suite/stored_cases.hpp"
 
 namespace faultline::campaign {
 
@@ -88,29 +87,37 @@ Value case_to_value(const SuiteCase& one, Pictures pictures) {
   std::vector<Value> sightings;
   sightings.reserve(one.rule_sightings.size());
   for (const RuleSighting& sighting : one.rule_sightings) sightings.push_back(sighting_to_value(sighting, pictures));
-  const Incident main = one.blame == Blame::cleared ? Incident() : one.main_incident();
   FieldWriter io;
   io.all(one);
   io("rules", sightings);
-  // Version 0.4 had these instead of `drop_reason`, `incidents` and `blame`.
-  io("dropped", std::string(drop_reason_text(one.why_dropped)));
-  io("finding", main.finding);
-  io("known", main.is_known);
-  io("foreign", one.blame == Blame::foreign);
   return io.object();
+}
+
+reports::DropReason drop_reason_in(std::string_view sentence) {
+  using reports::DropReason;
+  if (sentence.ends_with("ran out")) return DropReason::out_of_budget;
+  if (sentence.ends_with("interrupted")) return DropReason::interrupted;
+  if (sentence.ends_with("stopped early")) return DropReason::stopped;
+  if (sentence.ends_with("already failed")) return DropReason::after_failure;
+  if (sentence.ends_with("being examined")) return DropReason::after_suspect;
+  return sentence.ends_with("other rules") ? DropReason::foreign_findings : DropReason::absent;
+}
+
+Value upgraded_case(Value one) {
+  // Version 0.4 stored one incident, among the fields of its case.
+  if (items_in(one.get("incidents")).empty() && !as_string(one.get("finding")).empty()) {
+    const Blame blame = is_true(one.get("foreign")) ? Blame::foreign : Blame::own;
+    one = with_entry(with_entry(one, "incidents", Value::list({one})), "blame", static_cast<std::int64_t>(blame));
+  }
+  // Versions up to 0.6 stored reasons only as sentences.
+  if (!one.get("drop_reason").is_null()) return one;
+  one = with_entry(one, "lease", as_string(one.get("lack")).starts_with("reads depend on the clock"));
+  return with_entry(one, "drop_reason", static_cast<std::int64_t>(drop_reason_in(as_string(one.get("dropped")))));
 }
 
 SuiteCase case_from(const Value& stored) {
   auto one = read_stored<SuiteCase>(stored);
-  if (stored.get("drop_reason").is_null()) {
-    one.has_lease = stored::tells_of_lease(one.lack);
-    one.why_dropped = stored::drop_reason_in(as_string(stored.get("dropped")));
-  }
   if (one.incidents.empty()) one.blame = Blame::cleared;
-  if (one.incidents.empty() && !as_string(stored.get("finding")).empty()) {
-    one.incidents = {read_stored<Incident>(stored)};
-    one.blame = stored.get("foreign") == Value(true) ? Blame::foreign : Blame::own;
-  }
   for (Incident& incident : one.incidents) incident.all_findings.insert(incident.finding);
   for (const Value& rule : items_in(stored.get("rules"))) {
     auto sighting = read_stored<RuleSighting>(rule);
@@ -132,7 +139,7 @@ Value cases_to_value(const SuiteCases& cases, Pictures pictures) {
 SuiteCases cases_from_value(const Value& value) {
   SuiteCases cases;
   for (const Value& stored : items_in(value)) {
-    SuiteCase one = case_from(stored);
+    SuiteCase one = case_from(upgraded_case(stored));
     const auto test = suite::find_test(one.test);
     if (!test) continue;
     if (std::ranges::count(test.value()->variants, one.variant) > 0)

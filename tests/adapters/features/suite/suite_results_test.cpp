@@ -20,6 +20,14 @@ TEST(SuiteReasons, ThoseThatVersion06StoredAsSentencesAreRead) {
   EXPECT_TRUE(one.has_lease);
 }
 
+TEST(SuiteReasons, TheOneIncidentThatVersion04StoredIsRead) {
+  const Value stored = Value::map({{"test", "lease"}, {"finding", "8be3a8fb"}, {"known", true}, {"foreign", true}});
+  const SuiteCase one = cases_from_value(Value::list({stored})).at(0);
+  EXPECT_EQ(one.blame, Blame::foreign);
+  EXPECT_EQ(one.incidents.at(0).finding, "8be3a8fb");
+  EXPECT_TRUE(one.incidents.at(0).is_known);
+}
+
 TEST(SuiteReasons, ATestThatDoesNotApplyGivesTheReasonThatHoldsForAllItsVariants) {
   SuiteCases cases = enumerate_cases(choose_variants({"retried-write"}).value(), {});
   for (SuiteCase& one : cases) one.lack = one.needs.compaction ? "no action" : "no forwarding";
