@@ -97,14 +97,15 @@ int report_simulation(const RunDirectory& directory, Console& console) {
   if (!scenario) return fail(scenario.error(), console);
   sim::SimRun run = scenario.value().run;
   run.trace = run.explain = true;
-  const sim::SimResult result = run_simulation(run);
-  ReportInput input = report_input_of(result, directory);
+  sim::SimResult result = run_simulation(run);
   if (scenario.value().hash && *scenario.value().hash != result.hash) {
-    return fail(Error::environment(fmt::format("{}: this build does not repeat the run: hash {:016x}, recorded {:016x}",
-                                               directory.path().string(), result.hash, *scenario.value().hash),
-                                   "use the build that recorded it; its pages stay as they are"),
-                console);
+    console.note("this build does not repeat the run, so its report is made from the stored history");
+    const auto stored = report_from_files(directory, result, console);
+    if (!stored) return fail(stored.error(), console);
+    print_result(stored.value(), console);
+    return exit_code(stored.value());
   }
+  ReportInput input = report_input_of(result, directory);
   write_simulation(directory, result, input, console);
   print_result(input, console);
   const int code = exit_code_of(result);

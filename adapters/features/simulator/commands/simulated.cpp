@@ -11,7 +11,10 @@
 
 #include "adapters/cli/check/judge.hpp"
 #include "adapters/options/units.hpp"
+#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
+#include "history/stored_fields.hpp"
+#include "reports/stored/verdict.hpp"
 
 namespace faultline::cli {
 
@@ -63,6 +66,12 @@ RunInfo info_of(const SimResult& result) {
   for (const KindEffect& effect : fault_effects(result.history))
     info.faults.push_back({.kind = effect.kind, .count = effect.count, .effect = effect.text, .bit = effect.bit});
   return info;
+}
+
+auto judge_simulated(const SimResult& result, Console& console) {
+  const Limits limits{.time = std::chrono::seconds(60), .memory = default_memory_limit(), .threads = 1, .since = {}};
+  return judge(result.history, result.verdict.model, {.consistency = result.run.consistency.value_or("")}, limits, true,
+               console);
 }
 
 }  // namespace
@@ -133,9 +142,7 @@ void write_simulation(const RunDirectory& directory, const SimResult& result, Re
   keep_or_tell(write_file(directory.file("simulation.json"), to_json(scenario)), input, console);
   std::optional<Certificate> certificate;
   if (!result.failure && result.history.operation_count() > 0) {
-    const Limits limits{.time = std::chrono::seconds(60), .memory = default_memory_limit(), .threads = 1, .since = {}};
-    auto judged = judge(result.history, result.verdict.model, {.consistency = result.run.consistency.value_or("")},
-                        limits, true, console);
+    auto judged = judge_simulated(result, console);
     if (!judged) {
       input.ending = Ending::harness_failure;
       input.failure = judged.error().to_string();
@@ -147,6 +154,44 @@ void write_simulation(const RunDirectory& directory, const SimResult& result, Re
   }
   describe_tool(input);
   keep_or_tell(write_run_files(directory.path(), input, certificate), input, console);
+}
+
+Result<ReportInput> report_from_files(const RunDirectory& directory, SimResult& result, Console& console) {
+  using stored_fields::as_string;
+  // Only this file has what the simulator's detectors found. Without it, a failed run could read as a pass.
+  const auto text = read_file(directory.file("verdict.json"));
+  if (!text) return text.error();
+  const Value stored = stored::parse_verdict(text.value());
+  if (!stored.get("verdict").is_string())
+    return Error::environment(directory.file("verdict.json").string() + " is damaged",
+                              "use the build that recorded it");
+  auto read = read_history_file(directory.file("history.jsonl").string(), {.format = Format::jsonl});
+  if (!read) return read.error();
+  // A protocol without clients has no history to check.
+  const bool has_clients = result.history.operation_count() > 0 || read.value().history.operation_count() > 0;
+  result = {.run = result.run,
+            .history = std::move(read.value().history),
+            .verdict = {.kind = result.verdict.kind, .model = result.verdict.model}};
+  ReportInput input = report_input_of(result, directory);
+  input.story = stored_fields::strings_in<std::vector<std::string>>(stored.get("story"));
+  for (const Value& seen : items_in(stored.get("observed")))
+    input.observed.push_back({as_string(seen.get("detector")), as_string(seen.get("sentence"))});
+  input.vacuous = stored.get("vacuous") == Value(true) ? "as the run recorded" : "";
+  std::optional<Certificate> certificate;
+  if (stored.get("ending") == Value("harness-failure")) {
+    input.ending = Ending::harness_failure;
+    input.failure = stored::outcome_in(stored).harness_error;
+    input.verdict.reset();
+  } else if (has_clients) {
+    auto judged = judge_simulated(result, console);
+    if (!judged) return judged.error();
+    input.verdict = std::move(judged.value().verdict);
+    input.certificate_verified = judged.value().certificate_verified;
+    certificate = std::move(judged.value().certificate);
+  }
+  describe_tool(input);
+  keep_or_tell(write_run_files(directory.path(), input, certificate), input, console);
+  return input;
 }
 
 int exit_code_of(const SimResult& result) {

@@ -34,6 +34,10 @@ bool is_simulated(const RunDirectory& directory);
 void write_simulation(const RunDirectory& directory, const sim::SimResult& result, ReportInput& input,
                       Console& console);
 
+// Writes all pages anew from the stored history and result, for a run that this build's simulator does not repeat. `result`
+// is that of the attempt, and gets the stored history, into which the input points.
+Result<ReportInput> report_from_files(const RunDirectory& directory, sim::SimResult& result, Console& console);
+
 // 0, 1 or 2 by what was found; 3 if the run was of no use.
 int exit_code_of(const sim::SimResult& result);
 
