@@ -141,26 +141,9 @@ class AppendListMonitor {
     if (layout.fits(ranks_)) order_ = layout.order(ranks_.count);
   }
 
-  void die(std::vector<std::uint32_t> core) {
-    core_ = std::move(core);
-    died_at_ = 0;
-    for (const std::uint32_t i : core_) died_at_ = std::max(died_at_, items_[i].completed);
-  }
+  void die(std::vector<std::uint32_t> core) { death_ = Death::of(items_, std::move(core)); }
 
-  std::optional<SearchResult> finish() {
-    SearchResult result = pulse_.result("append-list");
-    if (pulse_.spent()) return result;
-    if (!core_.empty()) {
-      result.kind = VerdictKind::invalid;
-      result.died_at = died_at_;
-      result.core = std::move(core_);
-      return result;
-    }
-    if (!order_) return std::nullopt;
-    result.kind = VerdictKind::valid;
-    result.order = std::move(*order_);
-    return result;
-  }
+  std::optional<SearchResult> finish() { return pulse_.result("append-list", std::move(death_), std::move(order_)); }
 
   const Items& items_;
   Pulse pulse_;
@@ -174,8 +157,7 @@ class AppendListMonitor {
   Rank gap_ = 0;
   std::uint32_t latest_ = none;
   std::optional<std::vector<std::uint32_t>> order_;
-  std::vector<std::uint32_t> core_;
-  EventIndex died_at_ = none;
+  Death death_;
 };
 
 }  // namespace

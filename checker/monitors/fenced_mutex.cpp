@@ -56,7 +56,7 @@ class FencedMutexMonitor {
   }
 
  private:
-  [[nodiscard]] bool died() const { return died_at_ != none; }
+  [[nodiscard]] bool died() const { return death_.at != none; }
   [[nodiscard]] static bool completed(const Item& item) { return item.completed != none; }
 
   // The token an operation names; none if it names none.
@@ -174,7 +174,7 @@ class FencedMutexMonitor {
                  [](const Item& item) { return item.call.f != "write"; });
     const auto found = monitor_mutex(without_writes, false, budget_);
     if (!found || found->kind != VerdictKind::invalid) return true;
-    died_at_ = found->died_at;
+    death_.at = found->died_at;
     return false;
   }
 
@@ -189,7 +189,7 @@ class FencedMutexMonitor {
     current_ = before_all;
     unnamed_ = hidden_used_ = spare_used_ = 0;
     held_ = false;
-    died_at_ = none;
+    death_.at = none;
   }
 
   bool invoke(std::uint32_t i) {
@@ -317,18 +317,14 @@ class FencedMutexMonitor {
 
   // --- the end ---------------------------------------------------------------------------------------------
 
-  void die(std::vector<std::uint32_t> core) {
-    core_ = std::move(core);
-    died_at_ = 0;
-    for (const std::uint32_t i : core_) died_at_ = std::max(died_at_, items_[i].completed);
-  }
+  void die(std::vector<std::uint32_t> core) { death_ = Death::of(items_, std::move(core)); }
 
   // Of the walk: it rests on what has been invoked by now, and on the next acquisition.
   void die_now(std::uint32_t at) {
     if (named_hidden_ > 0) return die_at_the_end();  // whose acquisition is whose rests on all that is named
-    died_at_ = items_[at].completed;
+    death_.at = items_[at].completed;
     const auto rests_on = [&](const Item& item) {
-      if (completed(item)) died_at_ = std::max(died_at_, item.completed);
+      if (completed(item)) death_.at = std::max(death_.at, item.completed);
     };
     for (std::uint32_t i = 0; i < items_.size() && ranks_.invoked[i] <= now_; ++i) rests_on(items_[i]);
     const std::uint32_t last = block_of_[at] == none ? next_block() : block_of_[at];
@@ -340,24 +336,13 @@ class FencedMutexMonitor {
   }
 
   void die_at_the_end() {
-    died_at_ = 0;
+    death_.at = 0;
     for (const Item& item : items_) {
-      if (completed(item)) died_at_ = std::max(died_at_, item.completed);
+      if (completed(item)) death_.at = std::max(death_.at, item.completed);
     }
   }
 
-  std::optional<SearchResult> finish() {
-    SearchResult result = pulse_.result("fenced-mutex");
-    if (pulse_.spent()) return result;
-    result.kind = died() ? VerdictKind::invalid : VerdictKind::valid;
-    if (died()) {
-      result.died_at = died_at_;
-      result.core = std::move(core_);
-    } else {
-      result.order = std::move(order_);
-    }
-    return result;
-  }
+  std::optional<SearchResult> finish() { return pulse_.result("fenced-mutex", std::move(death_), std::move(order_)); }
 
   const Items& items_;
   const Budget& budget_;
@@ -382,8 +367,7 @@ class FencedMutexMonitor {
   std::vector<bool> placed_;
   std::vector<std::uint32_t> order_;
 
-  std::vector<std::uint32_t> core_;
-  EventIndex died_at_ = none;
+  Death death_;
 };
 
 }  // namespace

@@ -1,11 +1,27 @@
 // Pulse: a monitor's share of the budget: counts its steps, polls the clock now and then, and refuses work that memory does not allow.
 #pragma once
 
+#include <algorithm>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "../problem.hpp"
 
 namespace faultline {
+
+// Why a monitor has refuted its items, as SearchResult has it.
+struct Death {
+  EventIndex at = none;  // none: it has not
+  std::vector<std::uint32_t> core = {};
+
+  // These completed items contradict each other.
+  static Death of(const Items& items, std::vector<std::uint32_t> core) {
+    EventIndex last = 0;
+    for (const std::uint32_t i : core) last = std::max(last, items[i].completed);
+    return {last, std::move(core)};
+  }
+};
 
 class Pulse {
  public:
@@ -33,6 +49,22 @@ class Pulse {
     result.cost.configurations = steps_;
     result.cost.peak_bytes = spent() ? 0 : bytes_;
     return result;
+  }
+  // The same with its verdict. Nullopt if the monitor has neither refuted the items nor found an order.
+  [[nodiscard]] std::optional<SearchResult> result(std::string_view engine, Death death,
+                                                   std::optional<std::vector<std::uint32_t>> order) const {
+    SearchResult found = result(engine);
+    if (spent()) return found;
+    if (death.at == none && death.core.empty()) {
+      if (!order) return std::nullopt;
+      found.kind = VerdictKind::valid;
+      found.order = std::move(*order);
+      return found;
+    }
+    found.kind = VerdictKind::invalid;
+    found.died_at = death.at;
+    found.core = std::move(death.core);
+    return found;
   }
 
  private:

@@ -27,7 +27,6 @@
 
 #include "elements.hpp"
 #include "monitors/monitor.hpp"
-#include "monitors/value_index.hpp"
 #include "takers.hpp"
 
 namespace faultline {
@@ -70,42 +69,16 @@ class QueueMonitor {
 
   // Sorts items into elements and empty dequeues; false: not ours to decide.
   bool collect() {
-    ValueIndex index(items_.size() / 2 + 1);
-    for (std::uint32_t i = 0; i < items_.size(); ++i) {
-      const Call& call = items_[i].call;
-      if (call.f != "enqueue") continue;
-      if (call.input.is_null() || index.add(call.input) != elements_.size()) return false;
-      elements_.push_back({.insertion = i});
-    }
-    std::vector<std::uint32_t> open_dequeues;
-    for (std::uint32_t i = 0; i < items_.size() && !died(); ++i) {
-      const Call& call = items_[i].call;
-      if (call.f == "enqueue") continue;
-      if (call.f != "dequeue") return false;
-      if (!call.result_known) {
-        open_dequeues.push_back(i);
-      } else if (call.output.is_null()) {
-        empties_.push_back({i, 0});
-      } else {
-        take(i, index.find(call.output));
-      }
-    }
-    // An open enqueue whose value nobody took constrains nothing: it never happened.
-    std::erase_if(elements_,
-                  [&](const Element& e) { return e.removal == none && items_[e.insertion].completed == none; });
-    takers_ = Takers(std::move(open_dequeues), ranks_);
+    std::optional<Elements> all = Elements::of(items_, "enqueue", "dequeue");
+    if (!all) return false;
+    elements_ = std::move(all->elements);
+    for (const std::uint32_t dequeue : all->empty_removals) empties_.push_back({dequeue, 0});
+    takers_ = Takers(std::move(all->open_removals), ranks_);
+    // A contradiction among one value's operations holds as soon as its dequeues have returned.
+    std::vector<std::uint32_t> dequeues = all->core;
+    std::erase_if(dequeues, [this](std::uint32_t i) { return items_[i].call.f == "enqueue"; });
+    if (!dequeues.empty()) die(std::move(all->core), death(items_, dequeues, /*lasting=*/false));
     return true;
-  }
-
-  void take(std::uint32_t dequeue, std::uint32_t element) {
-    if (element == none) return die({dequeue}, items_[dequeue].completed);
-    Element& e = elements_[element];
-    if (e.removal != none) {
-      return die({e.insertion, e.removal, dequeue}, std::max(items_[e.removal].completed, items_[dequeue].completed));
-    }
-    if (items_[dequeue].completed < items_[e.insertion].invoked)
-      return die({e.insertion, dequeue}, items_[dequeue].completed);
-    e.removal = dequeue;
   }
 
   void die(std::vector<std::uint32_t> core, EventIndex at) {

@@ -61,11 +61,11 @@ class CounterMonitor {
     if (!one_amount) {
       check_ranges();
       const bool grows = never_falls();
-      if (core_.empty() && grows) check_growth();
-      if (core_.empty() && !pulse_.spent()) search(grows);
+      if (death_.core.empty() && grows) check_growth();
+      if (death_.core.empty() && !pulse_.spent()) search(grows);
     } else if (find_levels()) {
       fill_slots();
-      if (core_.empty() && pulse_.poll()) lay_out();
+      if (death_.core.empty() && pulse_.poll()) lay_out();
     }
     return finish();
   }
@@ -94,11 +94,7 @@ class CounterMonitor {
     return true;
   }
 
-  void die(std::vector<std::uint32_t> core) {
-    core_ = std::move(core);
-    died_at_ = 0;
-    for (const std::uint32_t i : core_) died_at_ = std::max(died_at_, items_[i].completed);
-  }
+  void die(std::vector<std::uint32_t> core) { death_ = Death::of(items_, std::move(core)); }
 
   // --- one amount ------------------------------------------------------------------------------------------
 
@@ -287,7 +283,7 @@ class CounterMonitor {
     }
     SumResult found{search_balances(problem, pulse_)};
     if (!found.order && grows && !pulse_.spent()) found = search_sums(problem, pulse_);
-    died_at_ = found.died_at;
+    death_.at = found.died_at;
     if (found.order) lay_out(*found.order);
   }
 
@@ -300,20 +296,7 @@ class CounterMonitor {
     if (layout.fits(ranks_)) order_ = layout.order(ranks_.count);
   }
 
-  std::optional<SearchResult> finish() {
-    SearchResult result = pulse_.result("counter");
-    if (pulse_.spent()) return result;
-    if (!core_.empty() || died_at_ != none) {
-      result.kind = VerdictKind::invalid;
-      result.died_at = died_at_;
-      result.core = std::move(core_);
-      return result;
-    }
-    if (!order_) return std::nullopt;
-    result.kind = VerdictKind::valid;
-    result.order = std::move(*order_);
-    return result;
-  }
+  std::optional<SearchResult> finish() { return pulse_.result("counter", std::move(death_), std::move(order_)); }
 
   const Items& items_;
   const std::int64_t initial_;
@@ -326,8 +309,7 @@ class CounterMonitor {
   std::vector<std::uint32_t> lo_, hi_;  // by slot: the read that bounds it, or none
   std::vector<std::uint64_t> moments_;  // gap, then item: of the changes that happen
   std::optional<std::vector<std::uint32_t>> order_;
-  std::vector<std::uint32_t> core_;
-  EventIndex died_at_ = none;
+  Death death_;
 };
 
 }  // namespace
