@@ -429,10 +429,4 @@ std::vector<Moment> story_steps(const Schedule& schedule, std::span<const Moment
   return sentences;
 }
 
-std::vector<std::string> story(const Schedule& schedule, std::span<const Moment> moments, const StoryOptions& options) {
-  std::vector<std::string> sentences;
-  for (Moment& step : story_steps(schedule, moments, options)) sentences.push_back(std::move(step.text));
-  return sentences;
-}
-
 }  // namespace faultline

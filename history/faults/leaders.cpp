@@ -3,10 +3,10 @@
 #include <faultline/system_event.hpp>
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <utility>
 
+#include "history/base/parse_number.hpp"
 #include "value_parts.hpp"
 
 namespace faultline {
@@ -26,11 +26,7 @@ std::string leader_name(const Value& name) { return name.is_null() ? "" : bare_t
 // JSON encoders of protocol buffers write 64-bit integers as text.
 std::optional<std::int64_t> term_in(const Value& value) {
   if (value.is_integer()) return value.as_integer();
-  if (!value.is_string()) return std::nullopt;
-  const std::string_view text = value.as_text();
-  std::int64_t term = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), term);
-  return error == std::errc{} && end == text.data() + text.size() ? std::optional(term) : std::nullopt;
+  return value.is_string() ? parse_number<std::int64_t>(value.as_text()) : std::nullopt;
 }
 
 // Reads only the fields that it needs, since a long run has very many samples.

@@ -222,10 +222,6 @@ Result<Nemesis> make_nemesis(std::span<const std::string> names, const NemesisOp
   return conducted(names, options, std::nullopt);
 }
 
-Result<Nemesis> make_nemesis(std::span<const std::string> names, const NemesisOptions& options, Duration run) {
-  return conducted(names, options, run);
-}
-
 Result<Nemesis> make_nemesis(std::span<const std::string> names, const NemesisOptions& options, Duration run,
                              const ClockSkewOptions& skew) {
   return conducted(names, options, run, skew);

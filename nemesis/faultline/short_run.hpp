@@ -5,10 +5,6 @@
 
 namespace faultline {
 
-// As make_nemesis() without `run`, but until each package has had a turn, faults and gaps are shortened as far as that takes: so a short
-// run sees all of them. A run that is long enough is what it would be anyway.
-Result<Nemesis> make_nemesis(std::span<const std::string> names, const NemesisOptions& options, Duration run);
-
 struct ClockSkewOptions {
   std::optional<Duration>
       size;  // of each jump and strobe; without it they are random, and the leader's step is an hour
@@ -16,7 +12,10 @@ struct ClockSkewOptions {
   // clock that steps back, or both. The faults of its seed follow.
   bool slows_leader = false, steps_leader = false;
 };
+
+// As make_nemesis() without `run`, but until each package has had a turn, faults and gaps are shortened as far as that takes: so a short
+// run sees all of them. A run that is long enough is what it would be anyway.
 Result<Nemesis> make_nemesis(std::span<const std::string> names, const NemesisOptions& options, Duration run,
-                             const ClockSkewOptions& skew);
+                             const ClockSkewOptions& skew = {});
 
 }  // namespace faultline

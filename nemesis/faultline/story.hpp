@@ -33,10 +33,7 @@ std::string sentence(const Fault& fault);
 std::string sentence_when(const Decision& decision);
 
 // Decisions at times and moments, merged in order of time; decisions at events stand before everything else, as conditions.
-std::vector<std::string> story(const Schedule& schedule, std::span<const Moment> moments,
-                               const StoryOptions& options = {});
-
-// The same, each sentence with its time (no_time: none), node and kind.
+// Each sentence has its time (no_time: none), node and kind.
 std::vector<Moment> story_steps(const Schedule& schedule, std::span<const Moment> moments,
                                 const StoryOptions& options = {});
 

@@ -8,6 +8,13 @@ namespace {
 
 using namespace std::chrono_literals;
 
+std::vector<std::string> story(const Schedule& schedule, std::span<const Moment> moments,
+                               const StoryOptions& options = {}) {
+  std::vector<std::string> sentences;
+  for (const Moment& step : story_steps(schedule, moments, options)) sentences.push_back(step.text);
+  return sentences;
+}
+
 Fault fault(std::string_view json) {
   auto read = fault_from_value(parse_json(json).value());
   EXPECT_TRUE(read.ok());

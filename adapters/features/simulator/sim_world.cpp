@@ -3,18 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 
 #include "engine.hpp"
 
 namespace faultline::sim {
-
-std::string_view to_string(Happening::Kind kind) {
-  constexpr std::array<std::string_view, 15> names{
-      "booted", "refused to start", "killed", "crashed",   "exited",  "paused",   "resumed", "role", "note",
-      "fault",  "healed",           "sent",   "delivered", "dropped", "disk call"};
-  return names[static_cast<std::size_t>(kind)];
-}
 
 SimWorld::SimWorld(SimOptions options, System& system)
     : engine_(std::make_unique<Engine>(std::move(options), system, *this)) {}

@@ -8,7 +8,6 @@
 
 #include "checker/engines.hpp"
 #include "checker/prepare.hpp"
-#include "checker/search/generic.hpp"
 #include "tests/checker/histories/by_construction.hpp"
 
 namespace faultline::test {
@@ -107,24 +106,15 @@ TEST(TalliesMidSize, MonitorsAgreeWithTheCompleteSearch) {
                                                .values = 1,
                                                .lie = lie});
       const auto monitor = make_engine(make_model(name).value(), "monitor");
-      const auto done = with_model(name, {}, [&](const auto& model) {
-        using M = std::decay_t<decltype(model)>;
-        const ModelRules rules{.model = M::name,
-                               .catalogued = true,
-                               .functions = M::functions(),
-                               .accepts = {},
-                               .observer = [&](const Call& call) { return model.observer(call); }};
-        const auto prepared = prepare(history, rules, {});
-        EXPECT_TRUE(prepared.ok());
-        for (const KeyProblem& key : prepared.value().keys) {
-          const SearchResult found = monitor.value()(key.items, {});
-          if (found.kind == VerdictKind::unknown) continue;
-          ++decided;
-          EXPECT_EQ(found.kind, search_generic(key.items, model, {}).kind) << name << ", seed " << seed;
-        }
-        return true;
-      });
-      ASSERT_TRUE(done.ok());
+      const AnyModel model = make_model(name).value();
+      const Engine generic = make_engine(model, "generic").value();
+      const Prepared prepared = prepare(history, rules_of(model), {}).value();
+      for (const KeyProblem& key : prepared.keys) {
+        const SearchResult found = monitor.value()(key.items, {});
+        if (found.kind == VerdictKind::unknown) continue;
+        ++decided;
+        EXPECT_EQ(found.kind, generic(key.items, {}).kind) << name << ", seed " << seed;
+      }
     }
   }
   EXPECT_GT(decided, 250U);

@@ -118,11 +118,4 @@ const faultline::sim::Target& target() {
   return raft;
 }
 
-std::vector<std::string_view> probe_names() {
-  std::vector<std::string_view> names;
-  for (std::size_t i = 0; i < probe_count; ++i) names.push_back(to_text(static_cast<Probe>(i)));
-  std::sort(names.begin(), names.end());
-  return names;
-}
-
 }  // namespace faultline::raft::sim

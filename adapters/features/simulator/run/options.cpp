@@ -1,18 +1,22 @@
-// SimRun as data: each option by name, read, written and set in one way.
+// SimRun and SimOptions as data: each option by name, read, written and set in one way.
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
+#include <set>
 
 #include <faultline/sim/target.hpp>
 #include <faultline/text.hpp>
 
+#include "history/base/phrases.hpp"
+#include "nemesis/drawing/draw.hpp"
 #include "options.hpp"
 
 namespace faultline::sim {
 namespace {
 
-// The one list of all options.
+// The one list of all options of a run.
 template <class Run, class Visit>
 void each_option(Run& run, Visit&& visit) {
   visit("seed", run.seed);
@@ -40,6 +44,29 @@ void each_option(Run& run, Visit&& visit) {
   visit("hash_every", run.hash_every);
 }
 
+// Calls visit(section, name, field) for every field, so that writing and reading cannot differ.
+template <class Options, class Visit>
+void each_field(Options& options, Visit&& visit) {
+  visit("", "seed", options.seed);
+  visit("", "nodes", options.nodes);
+  visit("", "spares", options.spares);
+  visit("", "concurrency", options.concurrency);
+  visit("network", "delay", options.network.delay);
+  visit("network", "jitter", options.network.jitter);
+  visit("network", "client_delay", options.network.client_delay);
+  visit("network", "client_jitter", options.network.client_jitter);
+  visit("network", "streams", options.network.streams);
+  visit("disk", "latency", options.disk.latency);
+  visit("disk", "jitter", options.disk.jitter);
+  visit("clock", "wall_offset_max", options.clock.wall_offset_max);
+  visit("clock", "drift_ppm_max", options.clock.drift_ppm_max);
+  visit("", "event_cost", options.event_cost);
+  visit("", "operation_limit", options.operation_limit);
+  visit("", "membership_limit", options.membership_limit);
+  visit("", "membership_interval", options.membership_interval);
+  visit("", "beyond_model", options.beyond_model);
+}
+
 Error no_value(std::string_view what, std::string_view found) {
   return Error::bad_input(fmt::format("expected {}, found {}", what, escape_controls(clip(found, 80))));
 }
@@ -51,9 +78,10 @@ Value written(std::unsigned_integral auto number) {
   if (number > static_cast<std::uint64_t>(INT64_MAX)) return {std::to_string(number)};
   return {static_cast<std::int64_t>(number)};
 }
+Value written(std::int64_t number) { return {number}; }
 Value written(bool flag) { return {flag}; }
 Value written(double number) { return {number}; }
-Value written(Duration duration) { return {exact_text(duration)}; }
+Value written(Duration duration) { return {exact(duration)}; }
 Value written(const std::string& text) { return {text}; }
 Value written(const std::vector<std::string>& words) { return Value::list({words.begin(), words.end()}); }
 Value written(const Schedule& schedule) { return to_value(schedule); }
@@ -75,6 +103,11 @@ Result<void> read(const Value& value, std::unsigned_integral auto& number) {
   if (value.is_string()) return parse(value.as_text(), number);
   if (!value.is_integer() || value.as_integer() < 0) return no_value("a number", value.to_string());
   number = static_cast<std::uint64_t>(value.as_integer());
+  return {};
+}
+Result<void> read(const Value& value, std::int64_t& number) {
+  if (!value.is_integer() || value.as_integer() < 0) return no_value("a number", value.to_string());
+  number = value.as_integer();
   return {};
 }
 Result<void> read(const Value& value, bool& flag) {
@@ -105,6 +138,7 @@ Result<void> read(const Value& value, Duration& duration) {
 }
 Result<void> read(const Value& value, std::vector<std::string>& words) {
   if (!value.is_list()) return no_value("a list of names", value.to_string());
+  words.clear();
   for (const Value& item : value.as_list()) {
     if (auto each = read(item, words.emplace_back()); !each) return each;
   }
@@ -139,13 +173,7 @@ Result<void> parse(std::string_view text, bool& flag) {
   return {};
 }
 Result<void> parse(std::string_view text, std::vector<std::string>& words) {
-  words.clear();
-  if (text.empty() || text == "none") return {};
-  for (std::size_t at = 0; at <= text.size();) {
-    const std::size_t end = std::min(text.find(',', at), text.size());
-    words.emplace_back(text.substr(at, end - at));
-    at = end + 1;
-  }
+  words = text.empty() || text == "none" ? std::vector<std::string>() : split(text, ',');
   return {};
 }
 Result<void> parse(std::string_view text, std::string& word) { return read(Value(text), word); }
@@ -197,14 +225,61 @@ Result<void> fill_option(const Target& target, SimRun& run, std::string_view nam
   return outcome->ok() ? Result<void>() : in_option(name, outcome->error());
 }
 
+constexpr std::array<std::string_view, 3> sections{"network", "disk", "clock"};
+
+Result<void> check_known(const SimOptions& options, const Value& value) {
+  std::set<std::pair<std::string, std::string>> known;
+  SimOptions copy = options;
+  each_field(copy, [&](const char* section, const char* name, const auto&) { known.emplace(section, name); });
+  const auto check = [&](const Value& fields, const std::string& section) -> Result<void> {
+    if (!fields.is_map()) return Error::bad_input("the options of the simulator are not an object");
+    for (const auto& [key, field] : fields.as_map()) {
+      const std::string name = key.is_string() ? std::string(key.as_text()) : key.to_string();
+      const bool is_section = section.empty() && std::find(sections.begin(), sections.end(), name) != sections.end();
+      if (!is_section && !known.contains({section, name}))
+        return Error::bad_input(fmt::format("unknown option of the simulator: '{}'", escape_controls(clip(name, 80))));
+    }
+    return {};
+  };
+  if (auto checked = check(value, ""); !checked) return checked;
+  for (const std::string_view section : sections) {
+    const Value& fields = value.get(section);
+    if (fields.is_null()) continue;
+    if (auto checked = check(fields, std::string(section)); !checked) return checked;
+  }
+  return {};
+}
+
 }  // namespace
 
-std::string exact_text(Duration duration) {
-  const std::int64_t ns = duration.count();
-  if (ns % 1'000'000'000 == 0) return fmt::format("{}s", ns / 1'000'000'000);
-  if (ns % 1'000'000 == 0) return fmt::format("{}ms", ns / 1'000'000);
-  if (ns % 1'000 == 0) return fmt::format("{}us", ns / 1'000);
-  return fmt::format("{}ns", ns);
+Value to_value(const SimOptions& options) {
+  std::map<std::string, std::vector<Value::Entry>> fields;
+  each_field(options, [&](const char* section, const char* name, const auto& field) {
+    fields[section].emplace_back(name, written(field));
+  });
+  std::vector<Value::Entry> all = std::move(fields[""]);
+  for (const std::string_view section : sections) all.emplace_back(section, Value::map(fields[std::string(section)]));
+  return Value::map(std::move(all));
+}
+
+Result<SimOptions> options_from_value(const Value& value) {
+  SimOptions options;
+  if (auto known = check_known(options, value); !known) return known.error();
+  std::string wrong;
+  each_field(options, [&](const char* section, const char* name, auto& field) {
+    const Value& found = *section == '\0' ? value.get(name) : value.get(section).get(name);
+    if (!found.is_null() && !read(found, field) && wrong.empty())
+      wrong = fmt::format("option '{}' of the simulator cannot be {}", name, clip(found.to_string(), 80));
+  });
+  if (!wrong.empty()) return Error::bad_input(wrong);
+  if (options.nodes.empty() || options.concurrency == 0)
+    return Error::bad_input("the simulator needs at least one node and one client");
+  std::set<NodeName> names(options.nodes.begin(), options.nodes.end());
+  names.insert(options.spares.begin(), options.spares.end());
+  if (names.contains("")) return Error::bad_input("a node of the simulator has no name");
+  if (names.size() != options.nodes.size() + options.spares.size())
+    return Error::bad_input("two nodes of the simulator have the same name");
+  return options;
 }
 
 Value to_value(const SimRun& run) {

@@ -10,9 +10,6 @@ namespace faultline::sim {
 // Whether the option of that name is set; false for those that always are.
 bool is_given(const SimRun& run, std::string_view name);
 
-// Exact, in the largest unit that divides it.
-std::string exact_text(Duration duration);
-
 // The nodes' names: n1 …; founders, then spares.
 std::vector<NodeName> node_names(std::size_t first, std::size_t count);
 

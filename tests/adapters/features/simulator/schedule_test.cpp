@@ -184,16 +184,18 @@ TEST_F(Scheduled, TheTraceTellsWhatHappened) {
   world.record_all(100'000);
   watch({{.id = 1, .when = Duration(10ms), .lasts = 10ms, .fault = fault("kill", {"n1"})}});
   run(world, at(100ms));
-  std::vector<std::string> story;
+  using Story = std::vector<std::pair<Happening::Kind, std::string>>;
+  Story story;
   bool sent = false, delivered = false;
   for (const Happening& h : world.trace()) {
     sent = sent || h.kind == Happening::Kind::sent;
     delivered = delivered || h.kind == Happening::Kind::delivered;
-    if (h.node == 0 && h.kind < Happening::Kind::fault) story.push_back(std::string(to_string(h.kind)) + ' ' + h.text);
+    if (h.node == 0 && h.kind < Happening::Kind::fault) story.emplace_back(h.kind, h.text);
   }
   EXPECT_TRUE(sent);
   EXPECT_TRUE(delivered);
-  EXPECT_EQ(story, (std::vector<std::string>{"booted ", "killed killed", "booted "}));
+  using Kind = Happening::Kind;
+  EXPECT_EQ(story, (Story{{Kind::booted, ""}, {Kind::killed, "killed"}, {Kind::booted, ""}}));
 }
 
 }  // namespace

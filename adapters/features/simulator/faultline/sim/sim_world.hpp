@@ -69,7 +69,6 @@ struct Happening {
   std::uint64_t decision = 0;  // of a watched schedule, that was being performed: its id
   std::string text;
 };
-std::string_view to_string(Happening::Kind kind);
 
 // A frame on its way.
 struct Flight {

@@ -8,6 +8,8 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "adapters/features/simulator/raft/invariants/probes.hpp"
+
 namespace faultline::raft::sim {
 namespace {
 
@@ -196,8 +198,9 @@ TEST(Simulation, EveryOptionGoesThroughItsText) {
 
 TEST(Simulation, EveryProbeIsCounted) {
   const SimResult result = run_simulation({.seed = 3});
-  EXPECT_EQ(result.probes.size(), probe_names().size());
-  for (const std::string_view name : probe_names()) EXPECT_TRUE(result.probes.contains(std::string(name))) << name;
+  EXPECT_EQ(result.probes.size(), probe_count);
+  for (std::size_t probe = 0; probe < probe_count; ++probe)
+    EXPECT_TRUE(result.probes.contains(std::string(to_text(static_cast<Probe>(probe))))) << probe;
 }
 
 TEST(Simulation, AFaultThatTheWorldCannotDoIsRefusedBeforeAnythingRuns) {

@@ -26,7 +26,5 @@ inline Result<void> supports(const SimRun& run, const Fault& fault) { return sup
 
 // The names of frames, as triggers and traces have them.
 std::span<const std::string_view> frame_names();
-// The names of all probes, sorted: SimResult::probes has each of them, also at 0.
-std::vector<std::string_view> probe_names();
 
 }  // namespace faultline::raft::sim
