@@ -1,8 +1,6 @@
 // The shapes of partitions.
 #include <faultline/grudge.hpp>
 
-#include <faultline/assert.hpp>
-
 #include <algorithm>
 #include <array>
 
@@ -182,15 +180,6 @@ Grudge one_way(const Grudge& grudge, const Nodes& nodes, Rng& rng) {
     }
   }
   return kept;
-}
-
-Grudge directed(std::span<const std::pair<NodeName, NodeName>> links) {
-  Grudge grudge;
-  for (const auto& [from, to] : links) {
-    FL_ASSERT(from != to);
-    grudge[to].insert(from);
-  }
-  return grudge;
 }
 
 }  // namespace faultline

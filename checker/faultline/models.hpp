@@ -521,26 +521,6 @@ struct ModelOptions {
 // The error is bad_input: an unknown name (it lists the known ones), or an initial value of the wrong shape.
 Result<AnyModel> make_model(std::string_view name, const ModelOptions& options = {});
 
-// Calls `callable` with the concrete model of that name. Bad input, too: it has no type of its own, but is a PlainModel.
-template <class Callable>
-auto with_model(std::string_view name, const ModelOptions& options, Callable&& callable)
-    -> Result<std::invoke_result_t<Callable, const Register&>> {
-  using Given = Result<std::invoke_result_t<Callable, const Register&>>;
-  auto model = make_model(name, options);
-  if (!model) return model.error();
-  return std::visit(
-      [&](const auto& concrete) -> Given {
-        // It has no static members, as the others have, which `callable` may use.
-        if constexpr (std::is_same_v<std::decay_t<decltype(concrete)>, PlainModel>) {
-          return Error::bad_input("the model '" + std::string(name) + "' has no type of its own",
-                                  "take it from make_model()");
-        } else {
-          return callable(concrete);
-        }
-      },
-      model.value());
-}
-
 // What to say when a model meets a function it does not know: what it knows, and which models know the function.
 // `place` says where, e.g. "line 12".
 Error unknown_function(std::string_view model, std::string_view f, std::string_view place);

@@ -90,7 +90,6 @@ struct Anomaly {
   // The effect and circumstance that the nodes' roles and terms show, such as "deposed-leader". Empty if the class is
   // all that is known.
   std::string cause = {};
-  bool has_recording_hint = false;  // the sentence says how the history may have been recorded wrongly
   std::vector<std::pair<OperationIndex, std::uint32_t>> prices = {};  // of the context; see certificate.hpp
   // False if another operation of the core may be the wrong one just as well. Reports then blame no node.
   bool is_culprit_certain = true;

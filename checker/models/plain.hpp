@@ -43,7 +43,7 @@ struct PlainModel::Rules {
   [[nodiscard]] virtual std::string explain(const State& state, const Call& call) const = 0;
 };
 
-// As with_model(), for what every model has.
+// Calls `callable` with the concrete model of that name. The error is that of make_model().
 template <class Callable>
 auto with_any_model(std::string_view name, const ModelOptions& options, Callable&& callable)
     -> Result<std::invoke_result_t<Callable, const Register&>> {

@@ -1,7 +1,7 @@
 // Grudges: the shapes a network can be cut into, and who is hit by a fault, as pure functions of the nodes, the current
 // primaries and a random stream.
 //
-// Every shape cuts links in both directions unless it is one_way or directed, so that TCP sees them as cut. Of n nodes
+// Every shape cuts links in both directions unless it is one_way, so that TCP sees them as cut. Of n nodes
 // a quorum is n / 2 + 1. With too few nodes for a shape (a ring of majorities of two nodes, anything of one) nothing is
 // cut: the empty grudge. `nodes` are the cluster's in its own order, without duplicates; so are all results.
 #pragma once
@@ -39,8 +39,6 @@ Grudge majorities_ring(const Nodes& nodes, Rng& rng);
 // Keeps one direction of every link the grudge cuts both ways, drawn by coin: between two groups all links lose the
 // same direction.
 Grudge one_way(const Grudge& grudge, const Nodes& nodes, Rng& rng);
-// `second` hears nothing from `first`.
-Grudge directed(std::span<const std::pair<NodeName, NodeName>> links);
 
 // halves, random_halves, isolate_one, minority, bridge, majorities_ring, primaries, one_way, follower.
 std::span<const std::string_view> shape_names();

@@ -124,9 +124,6 @@ struct OnlineInfo {
   std::string reason;             // why the first of them was
 };
 
-// The earlier name of a Finding that is not of the history.
-using Observation = Finding;
-
 // Nodes, and what went on between them around some steps of a story.
 struct SpaceTime {
   struct Step {

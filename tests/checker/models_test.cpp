@@ -282,16 +282,6 @@ TEST(Models, AreFoundByNameWithTheirInitialValue) {
   EXPECT_EQ(described("counter", "x"), "the initial value of counter must be an integer, found \"x\"");
 }
 
-// As programs use it that were written before there were others.
-TEST(Models, ModelsWithATypeOfTheirOwnHaveStaticMembers) {
-  const auto functions = [](const auto& model) {
-    using M = std::decay_t<decltype(model)>;
-    return std::string(M::name) + " " + std::to_string(M::functions().size()) + (M::accepts("read") ? " reads" : "");
-  };
-  EXPECT_EQ(with_model("register", {}, functions).value(), "register 4 reads");
-  EXPECT_FALSE(with_model("bank", {}, functions).ok());
-}
-
 TEST(Models, AnUnknownNameIsAnsweredWithTheNearestOne) {
   const auto made = make_model("cas-registr");
   ASSERT_FALSE(made.ok());

@@ -225,11 +225,6 @@ TEST(Grudge, OneWayKeepsOneDirectionOfEveryCutLink) {
   EXPECT_NEAR(directions["n1 is mute"], 100, 30);
 }
 
-TEST(Grudge, DirectedDropsWhatItIsTold) {
-  const std::vector<std::pair<NodeName, NodeName>> links{{"n1", "n2"}, {"n3", "n2"}};
-  EXPECT_EQ(directed(links), (Grudge{{"n2", {"n1", "n3"}}}));
-}
-
 Fault fault(std::string kind, std::vector<Value::Entry> parameters) {
   return {.kind = std::move(kind), .nodes = {}, .grudge = {}, .parameters = Value::map(std::move(parameters))};
 }
