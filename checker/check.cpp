@@ -1,7 +1,6 @@
 #include <faultline/assert.hpp>
 #include <faultline/certificate.hpp>
 #include <faultline/checker.hpp>
-#include <faultline/consistency.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -14,6 +13,7 @@
 #include <optional>
 #include <tuple>
 
+#include "checker/consistency.hpp"
 #include "cumulative/cumulative.hpp"
 #include "engines.hpp"
 #include "explain/explain.hpp"

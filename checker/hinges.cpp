@@ -1,7 +1,6 @@
 #include "hinges.hpp"
 
-#include <faultline/tested.hpp>
-
+#include "checker/verdict_worth.hpp"
 #include "explain/time_limit.hpp"
 #include "recording_hints.hpp"
 

@@ -21,8 +21,7 @@
 #include <functional>
 #include <string>
 
-#include <faultline/tested.hpp>
-
+#include "checker/verdict_worth.hpp"
 #include "models/concrete.hpp"
 #include "prepare.hpp"
 

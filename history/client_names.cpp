@@ -1,4 +1,5 @@
-#include <faultline/client_names.hpp>
+#include "client_names.hpp"
+
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>

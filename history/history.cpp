@@ -1,5 +1,4 @@
 #include <faultline/assert.hpp>
-#include <faultline/client_names.hpp>
 #include <faultline/history.hpp>
 #include <faultline/rng.hpp>
 #include <faultline/text.hpp>
@@ -9,6 +8,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "history/client_names.hpp"
 #include "txn/steps.hpp"
 #include "value_parts.hpp"
 

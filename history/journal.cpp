@@ -1,5 +1,4 @@
 #include <faultline/formats.hpp>
-#include <faultline/journal.hpp>
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -13,6 +12,7 @@
 #include <utility>
 
 #include "history/base/write_bytes.hpp"
+#include "history/journal.hpp"
 #include "json/json.hpp"
 
 namespace faultline {

@@ -1,4 +1,4 @@
-#include <faultline/effects.hpp>
+#include "effects.hpp"
 
 #include <faultline/nemesis.hpp>
 

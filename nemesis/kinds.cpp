@@ -1,11 +1,11 @@
 // The kinds: what can be done to a system, which parameters it takes, and what shows that it bit.
-#include <faultline/action.hpp>
 #include <faultline/nemesis.hpp>
 
 #include <algorithm>
 #include <array>
 
 #include "drawing/draw.hpp"
+#include "nemesis/action.hpp"
 #include "parameters.hpp"
 #include "strict.hpp"
 

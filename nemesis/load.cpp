@@ -1,4 +1,5 @@
-#include <faultline/load.hpp>
+#include "load.hpp"
+
 #include <faultline/nemesis.hpp>
 
 #include <algorithm>

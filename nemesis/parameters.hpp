@@ -3,9 +3,9 @@
 // The first mistake is kept, and what is read after it does not count. A kind has the parameters that its reader asks for, and no others.
 #pragma once
 
-#include <faultline/action.hpp>
-
 #include <span>
+
+#include "nemesis/action.hpp"
 
 namespace faultline {
 

@@ -1,6 +1,4 @@
 // The schedule that a run performed, from its history.
-#include <faultline/action.hpp>
-#include <faultline/fault_timeline.hpp>
 #include <faultline/grudge.hpp>
 #include <faultline/nemesis.hpp>
 #include <faultline/schedule.hpp>
@@ -9,6 +7,8 @@
 
 #include "episode_records.hpp"
 #include "history/value_parts.hpp"
+#include "nemesis/action.hpp"
+#include "nemesis/fault_timeline.hpp"
 #include "strict.hpp"
 
 namespace faultline {

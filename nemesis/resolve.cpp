@@ -1,5 +1,4 @@
 // Selectors resolve when a decision fires: which nodes, which grudge.
-#include <faultline/action.hpp>
 #include <faultline/grudge.hpp>
 #include <faultline/nemesis.hpp>
 
@@ -7,6 +6,7 @@
 #include <array>
 
 #include "history/value_parts.hpp"
+#include "nemesis/action.hpp"
 #include "strict.hpp"
 
 namespace faultline {

@@ -1,4 +1,4 @@
-#include <faultline/story.hpp>
+#include "story.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,8 +1,9 @@
 // Conclusion: what a ReportInput amounts to. It is derived once, and every format renders that one value. Pure.
 #pragma once
 
-#include <faultline/outcome.hpp>
 #include <faultline/report.hpp>
+
+#include "reports/outcome.hpp"
 
 namespace faultline {
 

@@ -1,13 +1,13 @@
 #include "facts.hpp"
 
 #include <faultline/system_event.hpp>
-#include <faultline/tested.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <map>
 
+#include "checker/verdict_worth.hpp"
 #include "conclusion.hpp"
 #include "history/base/held_faults.hpp"
 #include "history/base/phrases.hpp"

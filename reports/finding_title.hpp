@@ -3,10 +3,10 @@
 // A title is derived from the class and the cause, and in a campaign names a clock skew that all runs had. It is escaped.
 #pragma once
 
-#include <faultline/campaign_report.hpp>
-
 #include <string>
 #include <string_view>
+
+#include "reports/campaign_report.hpp"
 
 namespace faultline::reports {
 

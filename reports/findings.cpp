@@ -3,11 +3,10 @@
 
 #include <algorithm>
 
-#include <faultline/causes.hpp>
-#include <faultline/wrong_reads.hpp>
-
 #include "causes/clock_skews.hpp"
 #include "causes/symptoms.hpp"
+#include "checker/wrong_reads.hpp"
+#include "reports/causes.hpp"
 #include "run/member_notes.hpp"
 #include "story.hpp"
 #include "words.hpp"

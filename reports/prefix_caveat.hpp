@@ -5,8 +5,7 @@
 
 #include <algorithm>
 
-#include <faultline/explain.hpp>
-
+#include "checker/explain.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {

@@ -1,9 +1,6 @@
 #include "story.hpp"
 
-#include <faultline/consistency.hpp>
-#include <faultline/outcome.hpp>
 #include <faultline/system_event.hpp>
-#include <faultline/tested.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -13,6 +10,8 @@
 #include <map>
 #include <set>
 
+#include "checker/consistency.hpp"
+#include "checker/verdict_worth.hpp"
 #include "finding_title.hpp"
 #include "history/base/phrases.hpp"
 #include "history/raft/raft_rules.hpp"
@@ -20,6 +19,7 @@
 #include "properties/deployment_words.hpp"
 #include "properties/program_properties.hpp"
 #include "properties/property_list.hpp"
+#include "reports/outcome.hpp"
 #include "run/faults.hpp"
 #include "run/goal_list.hpp"
 #include "run/member_notes.hpp"

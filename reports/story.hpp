@@ -8,8 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include <faultline/causes.hpp>
 #include <faultline/report.hpp>
+
+#include "reports/causes.hpp"
 
 namespace faultline::reports {
 

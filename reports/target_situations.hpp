@@ -1,9 +1,8 @@
 // What raft_situation_lines.hpp says, for each target of a campaign or hunt whose messages were read. Pure.
 #pragma once
 
-#include <faultline/campaign_report.hpp>
-
 #include "raft_situation_lines.hpp"
+#include "reports/campaign_report.hpp"
 
 namespace faultline::reports {
 

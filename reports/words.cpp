@@ -1,7 +1,6 @@
 #include "words.hpp"
 #include "isolation.hpp"
 
-#include <faultline/client_names.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -12,6 +11,7 @@
 #include <utility>
 
 #include "history/base/phrases.hpp"
+#include "history/client_names.hpp"
 #include "history/difference.hpp"
 #include "history/mvcc/operations.hpp"
 

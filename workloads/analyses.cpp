@@ -1,4 +1,4 @@
-#include <faultline/analyses.hpp>
+#include "analyses.hpp"
 
 #include <fmt/format.h>
 

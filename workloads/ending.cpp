@@ -2,12 +2,11 @@
 #include <algorithm>
 #include <functional>
 
-#include <faultline/analyses.hpp>
-
-#include <faultline/fault_record.hpp>
-#include <faultline/node_cause.hpp>
+#include "history/fault_record.hpp"
+#include "history/node_cause.hpp"
 #include "loop.hpp"
 #include "maelstrom/workloads.hpp"
+#include "workloads/analyses.hpp"
 
 namespace faultline {
 namespace {

@@ -1,9 +1,6 @@
 // Loop: the state of a run, and the steps that its phases are made of; see run.hpp. Private to workloads/. One thread.
 #pragma once
 
-#include <faultline/addressed.hpp>
-#include <faultline/run.hpp>
-
 #include <fmt/format.h>
 
 #include <map>
@@ -11,6 +8,8 @@
 #include "history/base/held_faults.hpp"
 #include "nodes.hpp"
 #include "service/service_watch.hpp"
+#include "workloads/addressed.hpp"
+#include "workloads/run.hpp"
 
 namespace faultline::detail {
 

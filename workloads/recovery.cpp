@@ -1,4 +1,4 @@
-#include <faultline/recovery.hpp>
+#include "recovery.hpp"
 
 #include <faultline/text.hpp>
 

@@ -1,4 +1,4 @@
-#include <faultline/run.hpp>
+#include "run.hpp"
 
 #include <fmt/format.h>
 

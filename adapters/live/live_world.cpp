@@ -18,13 +18,13 @@
 #include <deque>
 #include <map>
 
-#include <faultline/addressed.hpp>
-#include <faultline/load.hpp>
 #include <faultline/nemesis.hpp>
 
 #include "history/base/descriptor.hpp"
+#include "nemesis/load.hpp"
 #include "nemesis_threads.hpp"
 #include "secrets/masking.hpp"
+#include "workloads/addressed.hpp"
 #include "workloads/padding.hpp"
 
 namespace faultline::live {

@@ -1,7 +1,6 @@
 #include "choices.hpp"
 
 #include <faultline/checker.hpp>
-#include <faultline/consistency.hpp>
 #include <faultline/swarm.hpp>
 #include <faultline/workload.hpp>
 
@@ -9,6 +8,7 @@
 
 #include "adapters/description/starter_languages.hpp"
 #include "catalogue.hpp"
+#include "checker/consistency.hpp"
 #include "checker/cumulative/cumulative.hpp"
 #include "shipped.hpp"
 #include "units.hpp"

@@ -1,9 +1,9 @@
 #include "live_run.hpp"
 
 #include <faultline/formats.hpp>
-#include <faultline/journal.hpp>
 
 #include "adapters/platform/system.hpp"
+#include "history/journal.hpp"
 #include "parts/parts.hpp"
 #include "probing.hpp"
 #include "record/node_logs.hpp"

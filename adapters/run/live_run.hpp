@@ -4,13 +4,13 @@
 
 #include <faultline/live/target.hpp>
 #include <faultline/report.hpp>
-#include <faultline/run.hpp>
 
 #include "adapters/platform/progress.hpp"
 #include "record/probe_goals.hpp"
 #include "record/progress_file.hpp"
 #include "results/run_directory.hpp"
 #include "run_plan.hpp"
+#include "workloads/run.hpp"
 
 namespace faultline::runner {
 

@@ -17,8 +17,9 @@
 #include <string>
 #include <string_view>
 
-#include <faultline/online.hpp>
 #include <faultline/report.hpp>
+
+#include "checker/online.hpp"
 
 namespace faultline::runner {
 

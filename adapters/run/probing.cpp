@@ -1,10 +1,10 @@
 #include "probing.hpp"
 
 #include <faultline/live/cluster_target.hpp>
-#include <faultline/tested.hpp>
 
 #include <algorithm>
 
+#include "checker/verdict_worth.hpp"
 #include "record/run_properties.hpp"
 #include "refusals.hpp"
 

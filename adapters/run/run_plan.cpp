@@ -1,12 +1,12 @@
 #include "run_plan.hpp"
 
-#include <faultline/consistency.hpp>
 #include <faultline/isolation.hpp>
-#include <faultline/load.hpp>
-#include <faultline/short_run.hpp>
 
 #include <fmt/format.h>
 
+#include "checker/consistency.hpp"
+#include "nemesis/load.hpp"
+#include "nemesis/short_run.hpp"
 #include "refusals.hpp"
 #include "sampling.hpp"
 #include "targets.hpp"

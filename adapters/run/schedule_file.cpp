@@ -1,6 +1,5 @@
 #include "schedule_file.hpp"
 
-#include <faultline/action.hpp>
 #include <faultline/formats.hpp>
 #include <faultline/nemesis.hpp>
 
@@ -9,6 +8,7 @@
 #include <algorithm>
 
 #include "adapters/platform/read_file.hpp"
+#include "nemesis/action.hpp"
 
 namespace faultline::runner {
 

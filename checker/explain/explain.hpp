@@ -6,8 +6,7 @@
 // operations.
 #pragma once
 
-#include <faultline/explain.hpp>
-
+#include "checker/explain.hpp"
 #include "registers/key_excerpt.hpp"
 
 namespace faultline {

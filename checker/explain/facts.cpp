@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include <faultline/client_names.hpp>
 #include <faultline/text.hpp>
 
+#include "history/client_names.hpp"
 #include "history/difference.hpp"
 #include "models/plain.hpp"
 

@@ -1,10 +1,10 @@
 // The counterexample of an anomaly as a history of its own.
 #include <faultline/assert.hpp>
-#include <faultline/explain.hpp>
 
 #include <algorithm>
 #include <set>
 
+#include "checker/explain.hpp"
 #include "models/set_answers.hpp"
 #include "set_elements.hpp"
 #include "txn/excerpt.hpp"

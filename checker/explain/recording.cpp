@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <array>
 
-#include <faultline/client_names.hpp>
 #include <faultline/system_event.hpp>
 #include <faultline/text.hpp>
 
 #include "facts.hpp"
+#include "history/client_names.hpp"
 
 namespace faultline {
 

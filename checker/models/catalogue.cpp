@@ -1,7 +1,6 @@
 // The catalogue: shapes, names, and how a model is made.
 #include <faultline/assert.hpp>
 #include <faultline/checker.hpp>
-#include <faultline/consistency.hpp>
 #include <faultline/models.hpp>
 #include <faultline/text.hpp>
 
@@ -11,6 +10,7 @@
 #include <algorithm>
 #include <array>
 
+#include "checker/consistency.hpp"
 #include "cumulative/cumulative.hpp"
 #include "plain.hpp"
 #include "words.hpp"

@@ -4,9 +4,9 @@
 
 #include <numeric>
 
-#include <faultline/tested.hpp>
 #include <faultline/text.hpp>
 
+#include "checker/verdict_worth.hpp"
 #include "counterexample.hpp"
 
 namespace faultline::mvcc {

@@ -7,9 +7,8 @@
 #include <string>
 #include <variant>
 
-#include <faultline/online.hpp>
-
 #include "../register/online.hpp"
+#include "checker/online.hpp"
 #include "meaning.hpp"
 #include "space_frontier.hpp"
 

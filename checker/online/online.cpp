@@ -1,8 +1,8 @@
 // OnlineChecker: pairs invocations and completions, and sends both to their key's watch.
-#include <faultline/online.hpp>
 
 #include <unordered_map>
 
+#include "checker/online.hpp"
 #include "key_watch.hpp"
 #include "models/plain.hpp"
 #include "txn/window.hpp"

@@ -1,13 +1,13 @@
 #include "check_request.hpp"
 
-#include <faultline/client_names.hpp>
-#include <faultline/fault_record.hpp>
-
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <iterator>
 #include <vector>
+
+#include "history/client_names.hpp"
+#include "history/fault_record.hpp"
 
 namespace faultline::program {
 namespace {

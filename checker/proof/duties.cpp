@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <faultline/client_names.hpp>
 #include <faultline/text.hpp>
 
 #include "digest.hpp"
+#include "history/client_names.hpp"
 #include "models/plain.hpp"
 #include "models/words.hpp"
 

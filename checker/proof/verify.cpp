@@ -2,7 +2,6 @@
 // reading of the history and of relaxation. A valid certificate costs one pass over the history, an invalid one a
 // bounded search per invalid key.
 #include <faultline/certificate.hpp>
-#include <faultline/consistency.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -15,6 +14,7 @@
 #include <unordered_set>
 
 #include "bystanders.hpp"
+#include "checker/consistency.hpp"
 #include "counting/priced_sweep.hpp"
 #include "cumulative/cumulative.hpp"
 #include "digest.hpp"

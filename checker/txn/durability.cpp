@@ -1,4 +1,3 @@
-#include <faultline/durability.hpp>
 
 #include <fmt/format.h>
 
@@ -6,6 +5,8 @@
 #include <set>
 
 #include <faultline/text.hpp>
+
+#include "checker/durability.hpp"
 
 namespace faultline {
 namespace {

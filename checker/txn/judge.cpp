@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include <faultline/tested.hpp>
 #include <faultline/text.hpp>
 
+#include "checker/verdict_worth.hpp"
 #include "demands.hpp"
 #include "history/recording/inferences.hpp"
 #include "telling.hpp"

@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <map>
 
-#include <faultline/client_names.hpp>
 #include <faultline/text.hpp>
 
 #include "excerpt.hpp"
+#include "history/client_names.hpp"
 #include "history/difference.hpp"
 #include "judge.hpp"
 

@@ -9,7 +9,7 @@
 
 #include <map>
 
-#include <faultline/online.hpp>
+#include "checker/online.hpp"
 
 namespace faultline::txn {
 

@@ -6,9 +6,9 @@
 #include <set>
 #include <unordered_map>
 
-#include <faultline/client_names.hpp>
 #include <faultline/text.hpp>
 
+#include "history/client_names.hpp"
 #include "subset_sums.hpp"
 #include "updates.hpp"
 #include "weak.hpp"

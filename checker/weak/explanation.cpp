@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <set>
 
-#include <faultline/client_names.hpp>
 #include <faultline/text.hpp>
 
+#include "history/client_names.hpp"
 #include "weak.hpp"
 
 namespace faultline::weak {

@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <set>
 
-#include <faultline/consistency.hpp>
-#include <faultline/tested.hpp>
 #include <faultline/text.hpp>
 
+#include "checker/consistency.hpp"
+#include "checker/verdict_worth.hpp"
 #include "history/recording/inferences.hpp"
 #include "log.hpp"
 #include "updates.hpp"

@@ -9,9 +9,9 @@
 #include <numeric>
 #include <set>
 
-#include <faultline/consistency.hpp>
 #include <faultline/text.hpp>
 
+#include "checker/consistency.hpp"
 #include "input_error.hpp"
 
 namespace faultline::weak {

@@ -4,8 +4,7 @@
 #include <map>
 #include <set>
 
-#include <faultline/consistency.hpp>
-
+#include "checker/consistency.hpp"
 #include "log.hpp"
 #include "txn/verifier/verify.hpp"
 #include "updates.hpp"

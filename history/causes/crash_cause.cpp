@@ -4,11 +4,11 @@
 // at the end of the log.
 #include <algorithm>
 
-#include <faultline/node_cause.hpp>
 #include <faultline/text.hpp>
 
 #include "crash_report.hpp"
 #include "history/base/lower_case.hpp"
+#include "history/node_cause.hpp"
 #include "log_text.hpp"
 
 namespace faultline::causes {

@@ -2,9 +2,8 @@
 #include <algorithm>
 #include <set>
 
-#include <faultline/node_cause.hpp>
-
 #include "history/base/phrases.hpp"
+#include "history/node_cause.hpp"
 #include "log_text.hpp"
 
 namespace faultline {

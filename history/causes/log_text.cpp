@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <cctype>
 
-#include <faultline/node_cause.hpp>
 #include <faultline/text.hpp>
 
 #include "history/base/lower_case.hpp"
 #include "history/base/phrases.hpp"
+#include "history/node_cause.hpp"
 
 namespace faultline::causes {
 namespace {

@@ -1,11 +1,10 @@
 #include "fault_names.hpp"
 
-#include <faultline/fault_record.hpp>
-
 #include <algorithm>
 #include <initializer_list>
 #include <string_view>
 
+#include "history/fault_record.hpp"
 #include "mapping/vocabulary.hpp"
 
 namespace faultline {

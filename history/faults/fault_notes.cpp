@@ -1,5 +1,4 @@
 // Pairs the notes of the nemesis into FaultRecords.
-#include <faultline/fault_record.hpp>
 #include <faultline/system_event.hpp>
 
 #include <fmt/format.h>
@@ -13,6 +12,7 @@
 
 #include "fault_doubts.hpp"
 #include "fault_names.hpp"
+#include "history/fault_record.hpp"
 #include "value_parts.hpp"
 
 namespace faultline {

@@ -1,6 +1,7 @@
-#include <faultline/fault_record.hpp>
 
 #include <array>
+
+#include "history/fault_record.hpp"
 
 namespace faultline {
 namespace {

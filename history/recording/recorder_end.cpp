@@ -1,5 +1,4 @@
 // The end of a history's recording: the rules that need to know all of it.
-#include <faultline/client_names.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -9,6 +8,7 @@
 
 #include "clients.hpp"
 #include "doubts.hpp"
+#include "history/client_names.hpp"
 #include "recorder.hpp"
 #include "rewriting/answers.hpp"
 #include "rewriting/copier.hpp"

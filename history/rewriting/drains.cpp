@@ -1,13 +1,12 @@
 #include "drains.hpp"
 
-#include <faultline/client_names.hpp>
-
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <span>
 
 #include "copier.hpp"
+#include "history/client_names.hpp"
 
 namespace faultline {
 

@@ -1,6 +1,5 @@
 #include "keyless.hpp"
 
-#include <faultline/client_names.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -11,6 +10,7 @@
 #include <unordered_set>
 
 #include "copier.hpp"
+#include "history/client_names.hpp"
 #include "mapping/vocabulary.hpp"
 
 namespace faultline {

@@ -1,7 +1,7 @@
 // Decisions that wait for a landmark.
-#include <faultline/episodes.hpp>
 
 #include "draw.hpp"
+#include "nemesis/episodes.hpp"
 #include "strict.hpp"
 #include "victims.hpp"
 

@@ -1,7 +1,7 @@
 // What a run with ClockSkewOptions does beyond its random faults. Pure.
 #pragma once
 
-#include <faultline/short_run.hpp>
+#include "nemesis/short_run.hpp"
 
 namespace faultline {
 

@@ -1,7 +1,7 @@
 // What the sampling of patterns shares with nemesis/suite/episodes. Private to nemesis/.
 #pragma once
 
-#include <faultline/episodes.hpp>
+#include "nemesis/episodes.hpp"
 
 namespace faultline {
 

@@ -1,10 +1,10 @@
-#include <faultline/episodes.hpp>
 
 #include <algorithm>
 #include <array>
 
 #include "composed.hpp"
 #include "draw.hpp"
+#include "nemesis/episodes.hpp"
 #include "strict.hpp"
 
 namespace faultline {

@@ -1,9 +1,9 @@
 // When which package's faults begin and end.
-#include <faultline/short_run.hpp>
 
 #include <algorithm>
 
 #include "clock_skew.hpp"
+#include "nemesis/short_run.hpp"
 #include "strict.hpp"
 
 namespace faultline {

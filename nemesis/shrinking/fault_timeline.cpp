@@ -1,14 +1,14 @@
-#include <faultline/fault_timeline.hpp>
 
-#include <faultline/action.hpp>
-#include <faultline/story.hpp>
 
 #include <fmt/ranges.h>
 
 #include <algorithm>
 
+#include "nemesis/action.hpp"
 #include "nemesis/episode_records.hpp"
 #include "nemesis/episode_words.hpp"
+#include "nemesis/fault_timeline.hpp"
+#include "nemesis/story.hpp"
 #include "victims.hpp"
 
 namespace faultline {

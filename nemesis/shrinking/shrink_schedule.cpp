@@ -1,4 +1,3 @@
-#include <faultline/shrink_schedule.hpp>
 
 #include <fmt/format.h>
 
@@ -6,6 +5,7 @@
 #include <set>
 
 #include "drawing/draw.hpp"
+#include "nemesis/shrink_schedule.hpp"
 #include "simpler.hpp"
 
 namespace faultline {

@@ -2,12 +2,11 @@
 // escaped. Pure.
 #pragma once
 
-#include <faultline/campaign_report.hpp>
-
 #include <string>
 #include <vector>
 
 #include "campaign_words.hpp"
+#include "reports/campaign_report.hpp"
 #include "screen.hpp"
 
 namespace faultline::reports {

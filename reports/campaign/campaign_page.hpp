@@ -1,13 +1,12 @@
 // The page of a campaign or hunt, with what only its directory and its history can tell. Pure.
 #pragma once
 
-#include <faultline/campaign_report.hpp>
-
 #include <cstdint>
 #include <map>
 #include <string>
 #include <vector>
 
+#include "reports/campaign_report.hpp"
 #include "steps/step_picture.hpp"
 
 namespace faultline::reports {

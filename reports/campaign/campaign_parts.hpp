@@ -1,8 +1,6 @@
 // The parts of a campaign's report that are written in several files.
 #pragma once
 
-#include <faultline/campaign_report.hpp>
-
 #include <span>
 #include <string>
 #include <string_view>
@@ -12,6 +10,7 @@
 #include "campaign_words.hpp"
 #include "changes.hpp"
 #include "html/html_writer.hpp"
+#include "reports/campaign_report.hpp"
 
 namespace faultline::reports {
 

@@ -2,14 +2,13 @@
 
 #include <faultline/assert.hpp>
 
-#include <faultline/outcome.hpp>
-
 #include <fmt/ranges.h>
 
 #include <algorithm>
 #include <set>
 
 #include "changes.hpp"
+#include "reports/outcome.hpp"
 #include "words.hpp"
 
 namespace faultline {

@@ -1,10 +1,10 @@
 // What the formats of a campaign's report share: counts as words, states as words and glyphs.
 #pragma once
 
-#include <faultline/campaign_report.hpp>
-
 #include <string>
 #include <string_view>
+
+#include "reports/campaign_report.hpp"
 
 namespace faultline::reports {
 

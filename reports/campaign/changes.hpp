@@ -1,9 +1,10 @@
 // What is new, fixed and unchanged since the night before, or since a suite's baseline, in each format. Pure.
 #pragma once
 
-#include <faultline/campaign_report.hpp>
 #include <faultline/report.hpp>
 #include <faultline/value.hpp>
+
+#include "reports/campaign_report.hpp"
 
 namespace faultline::reports {
 

@@ -1,4 +1,3 @@
-#include <faultline/identity.hpp>
 
 #include <fmt/ranges.h>
 
@@ -8,6 +7,7 @@
 
 #include "history/base/fnv.hpp"
 #include "history/causes/rust_names.hpp"
+#include "reports/identity.hpp"
 #include "stored/finding_sentences.hpp"
 
 namespace faultline {

@@ -1,13 +1,12 @@
 #include "broken_rules.hpp"
 
-#include <faultline/identity.hpp>
-
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
 
 #include "history/base/phrases.hpp"
+#include "reports/identity.hpp"
 #include "story.hpp"
 #include "words.hpp"
 

@@ -1,5 +1,4 @@
 // From the anomalies of a verdict, one for each key, to anomalies that show the earliest wrong answer of each cause.
-#include <faultline/causes.hpp>
 
 #include <fmt/format.h>
 
@@ -7,6 +6,7 @@
 #include <new>
 
 #include "bursts.hpp"
+#include "reports/causes.hpp"
 #include "story.hpp"
 #include "words.hpp"
 

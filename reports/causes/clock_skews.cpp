@@ -1,7 +1,5 @@
 #include "clock_skews.hpp"
 
-#include <faultline/fault_record.hpp>
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -11,6 +9,7 @@
 
 #include "history/base/long_durations.hpp"
 #include "history/base/phrases.hpp"
+#include "history/fault_record.hpp"
 #include "run/run_account.hpp"
 #include "story.hpp"
 #include "words.hpp"

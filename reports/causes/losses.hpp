@@ -12,8 +12,7 @@
 // The arguments of the constructor must outlive the object.
 #pragma once
 
-#include <faultline/wrong_reads.hpp>
-
+#include "checker/wrong_reads.hpp"
 #include "roles.hpp"
 #include "run/faults.hpp"
 

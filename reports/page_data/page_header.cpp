@@ -1,6 +1,5 @@
 #include "page_header.hpp"
 
-#include <faultline/client_names.hpp>
 #include <faultline/formats.hpp>
 
 #include <algorithm>
@@ -12,6 +11,7 @@
 #include <unordered_map>
 #include <unordered_set>
 
+#include "history/client_names.hpp"
 #include "json_text.hpp"
 #include "properties/program_properties.hpp"
 #include "run/faults.hpp"

@@ -1,10 +1,10 @@
 // badge.svg: a verdict for a README or a dashboard.
-#include <faultline/campaign_report.hpp>
 
 #include "campaign/campaign_words.hpp"
 #include "conclusion.hpp"
 #include "html/html_writer.hpp"
 #include "html/palette.hpp"
+#include "reports/campaign_report.hpp"
 #include "story.hpp"
 #include "words.hpp"
 

@@ -3,9 +3,9 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include <faultline/campaign_report.hpp>
 #include <faultline/report.hpp>
 
+#include "reports/campaign_report.hpp"
 #include "reports/text/junit_file.hpp"
 
 namespace faultline::reports {

@@ -5,8 +5,7 @@
 #include <set>
 #include <tuple>
 
-#include <faultline/node_cause.hpp>
-
+#include "history/node_cause.hpp"
 #include "story.hpp"
 #include "words.hpp"
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include <faultline/fault_record.hpp>
+#include "history/fault_record.hpp"
 
 namespace faultline::reports {
 

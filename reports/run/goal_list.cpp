@@ -1,12 +1,11 @@
 #include "goal_list.hpp"
 
-#include <faultline/tested.hpp>
-
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
 
+#include "checker/verdict_worth.hpp"
 #include "json_text.hpp"
 #include "story.hpp"
 #include "words.hpp"

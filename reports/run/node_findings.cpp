@@ -8,12 +8,12 @@
 #include <tuple>
 
 #include <faultline/finding.hpp>
-#include <faultline/node_cause.hpp>
 #include <faultline/raft_invariants.hpp>
 #include <faultline/text.hpp>
 
 #include "faults.hpp"
 #include "history/base/phrases.hpp"
+#include "history/node_cause.hpp"
 #include "history/unreadable_reply.hpp"
 #include "member_notes.hpp"
 #include "run_account.hpp"

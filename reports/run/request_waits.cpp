@@ -8,9 +8,8 @@
 #include <set>
 #include <utility>
 
-#include <faultline/client_names.hpp>
-
 #include "history/base/refusals.hpp"
+#include "history/client_names.hpp"
 #include "history/txn/steps.hpp"
 #include "words.hpp"
 

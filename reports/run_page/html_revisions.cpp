@@ -2,8 +2,7 @@
 // it.
 #include <fmt/format.h>
 
-#include <faultline/explain.hpp>
-
+#include "checker/explain.hpp"
 #include "facts.hpp"
 #include "html/html_parts.hpp"
 #include "pictures/timeline_svg.hpp"

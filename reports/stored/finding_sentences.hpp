@@ -2,8 +2,8 @@
 #pragma once
 
 #include <faultline/finding.hpp>
-#include <faultline/node_cause.hpp>
 
+#include "history/node_cause.hpp"
 #include "reports/words.hpp"
 
 namespace faultline::stored {

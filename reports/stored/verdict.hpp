@@ -1,8 +1,9 @@
 // The upgrade and the readers of verdict.json, for a caller that parses it once. Pure.
 #pragma once
 
-#include <faultline/outcome.hpp>
 #include <faultline/properties.hpp>
+
+#include "reports/outcome.hpp"
 
 namespace faultline::stored {
 

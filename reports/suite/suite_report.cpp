@@ -1,7 +1,5 @@
 #include "suite_report.hpp"
 
-#include <faultline/outcome.hpp>
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -11,6 +9,7 @@
 #include "finding_title.hpp"
 #include "history/base/phrases.hpp"
 #include "history/raft/raft_rules.hpp"
+#include "reports/outcome.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {

@@ -1,7 +1,6 @@
 // The result of the Raft suite, its verdict, and its formats. Pure.
 #pragma once
 
-#include <faultline/campaign_report.hpp>
 #include <faultline/report.hpp>
 
 #include <set>
@@ -9,6 +8,7 @@
 
 #include "drop_reason.hpp"
 #include "history/raft/raft_situations.hpp"
+#include "reports/campaign_report.hpp"
 
 namespace faultline::reports {
 

@@ -1,9 +1,10 @@
 // minimal.jsonl: the checker's minimal history in the native format, numbered anew. `faultline check` judges it like the whole one.
 #include <string>
 
-#include <faultline/explain.hpp>
 #include <faultline/formats.hpp>
 #include <faultline/report.hpp>
+
+#include "checker/explain.hpp"
 
 namespace faultline {
 

@@ -4,12 +4,12 @@
 #include <algorithm>
 
 #include <faultline/formats.hpp>
-#include <faultline/identity.hpp>
-#include <faultline/outcome.hpp>
 
 #include "conclusion.hpp"
 #include "history/stored_fields.hpp"
 #include "properties/program_properties.hpp"
+#include "reports/identity.hpp"
+#include "reports/outcome.hpp"
 #include "stored/verdict.hpp"
 #include "story.hpp"
 #include "words.hpp"

@@ -6,8 +6,7 @@
 #include <string>
 #include <vector>
 
-#include <faultline/tested.hpp>
-
+#include "checker/verdict_worth.hpp"
 #include "conclusion.hpp"
 #include "facts.hpp"
 #include "history/base/phrases.hpp"

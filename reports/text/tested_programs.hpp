@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include <faultline/campaign_report.hpp>
+#include "reports/campaign_report.hpp"
 
 namespace faultline::reports {
 

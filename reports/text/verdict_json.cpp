@@ -41,10 +41,10 @@
 #include <vector>
 
 #include <faultline/formats.hpp>
-#include <faultline/node_cause.hpp>
-#include <faultline/tested.hpp>
 
+#include "checker/verdict_worth.hpp"
 #include "conclusion.hpp"
+#include "history/node_cause.hpp"
 #include "history/raft/rule_notes.hpp"
 #include "isolation.hpp"
 #include "json_text.hpp"

@@ -4,8 +4,8 @@
 #include <faultline/certificate.hpp>
 #include <faultline/checker.hpp>
 #include <faultline/formats.hpp>
-#include <faultline/tested.hpp>
 
+#include "checker/verdict_worth.hpp"
 #include "tests/support/corpus.hpp"
 
 namespace faultline::test {

@@ -6,9 +6,9 @@
 #include <faultline/checker.hpp>
 #include <faultline/formats.hpp>
 #include <faultline/rng.hpp>
-#include <faultline/tested.hpp>
 #include <set>
 
+#include "checker/verdict_worth.hpp"
 #include "tests/support/cases.hpp"
 
 namespace faultline {

@@ -1,11 +1,11 @@
 // Keys of a kv store that are used as registers go to the register engines.
 #include <gtest/gtest.h>
 
-#include <faultline/consistency.hpp>
 #include <faultline/formats.hpp>
 #include <faultline/rng.hpp>
 #include <faultline/verified.hpp>
 
+#include "checker/consistency.hpp"
 #include "tests/support/cases.hpp"
 
 namespace faultline::test {

@@ -2,10 +2,10 @@
 #include <faultline/certificate.hpp>
 #include <faultline/checker.hpp>
 #include <faultline/rng.hpp>
-#include <faultline/tested.hpp>
 
 #include <gtest/gtest.h>
 
+#include "checker/verdict_worth.hpp"
 #include "tests/support/cases.hpp"
 
 namespace faultline {

@@ -12,8 +12,8 @@
 #include <faultline/certificate.hpp>
 #include <faultline/checker.hpp>
 #include <faultline/rng.hpp>
-#include <faultline/tested.hpp>
 
+#include "checker/verdict_worth.hpp"
 #include "tests/checker/histories/tiny.hpp"
 #include "tests/support/cases.hpp"
 

@@ -2,7 +2,8 @@
 #include <gtest/gtest.h>
 
 #include <faultline/checker.hpp>
-#include <faultline/tested.hpp>
+
+#include "checker/verdict_worth.hpp"
 
 namespace faultline {
 namespace {

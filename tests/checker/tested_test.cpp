@@ -2,9 +2,10 @@
 #include <gtest/gtest.h>
 
 #include <faultline/checker.hpp>
-#include <faultline/tested.hpp>
 
 #include <fmt/format.h>
+
+#include "checker/verdict_worth.hpp"
 
 namespace faultline::tested {
 namespace {

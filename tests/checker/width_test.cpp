@@ -8,12 +8,12 @@
 #include <faultline/checker.hpp>
 #include <faultline/models.hpp>
 #include <faultline/rng.hpp>
-#include <faultline/tested.hpp>
 
 #include "checker/prepare.hpp"
 #include "checker/search/engine.hpp"
 #include "checker/search/generic.hpp"
 #include "checker/search/mask.hpp"
+#include "checker/verdict_worth.hpp"
 #include "oracle.hpp"
 #include "tests/checker/histories/by_construction.hpp"
 #include "tests/checker/histories/tiny.hpp"

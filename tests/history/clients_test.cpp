@@ -1,6 +1,6 @@
 // Who did it: clients with names, numbers that clash, and what no client did.
-#include <faultline/client_names.hpp>
 
+#include "history/client_names.hpp"
 #include "random_values.hpp"
 #include "support.hpp"
 #include "tests/support/writers/writers.hpp"

@@ -1,10 +1,11 @@
-#include <faultline/fault_record.hpp>
 
 #include <faultline/formats.hpp>
 #include <faultline/rng.hpp>
 #include <faultline/system_event.hpp>
 
 #include <gtest/gtest.h>
+
+#include "history/fault_record.hpp"
 
 namespace faultline {
 namespace {

@@ -1,5 +1,4 @@
 #include <faultline/formats.hpp>
-#include <faultline/journal.hpp>
 
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -10,6 +9,7 @@
 #include <fstream>
 #include <iterator>
 
+#include "history/journal.hpp"
 #include "support.hpp"
 
 namespace faultline {

@@ -1,5 +1,4 @@
 // Causes from logs. tests/adapters/features/stores/causes_test.py has the forms that real programs print on this machine.
-#include <faultline/node_cause.hpp>
 
 #include <gtest/gtest.h>
 
@@ -7,6 +6,7 @@
 #include <faultline/text.hpp>
 
 #include "history/base/phrases.hpp"
+#include "history/node_cause.hpp"
 #include "tests/support/cases.hpp"
 
 namespace faultline {

@@ -1,10 +1,11 @@
-#include <faultline/effects.hpp>
 
 #include <faultline/fault.hpp>
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
+
+#include "nemesis/effects.hpp"
 
 namespace faultline {
 namespace {

@@ -1,4 +1,3 @@
-#include <faultline/episodes.hpp>
 #include <faultline/formats.hpp>
 #include <faultline/swarm.hpp>
 
@@ -6,6 +5,7 @@
 
 #include <set>
 
+#include "nemesis/episodes.hpp"
 #include "scripted_port.hpp"
 #include "tests/support/generators.hpp"
 

@@ -1,10 +1,10 @@
 // A schedule keeps its times while faults take time, and checks the replicas before anything can cure them.
 #include <faultline/formats.hpp>
-#include <faultline/load.hpp>
 #include <faultline/schedule.hpp>
 
 #include <gtest/gtest.h>
 
+#include "nemesis/load.hpp"
 #include "scripted_port.hpp"
 #include "tests/support/generators.hpp"
 

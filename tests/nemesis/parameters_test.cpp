@@ -1,11 +1,12 @@
 // What each kind of fault may be told.
-#include <faultline/action.hpp>
 #include <faultline/formats.hpp>
 #include <faultline/grudge.hpp>
 #include <faultline/nemesis.hpp>
 #include <faultline/schedule.hpp>
 
 #include <gtest/gtest.h>
+
+#include "nemesis/action.hpp"
 
 namespace faultline {
 namespace {

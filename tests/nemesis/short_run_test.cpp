@@ -1,12 +1,12 @@
 // A run that is short sees every kind of fault it was asked for; one that is long enough is what it would be anyway.
-#include <faultline/effects.hpp>
 #include <faultline/formats.hpp>
-#include <faultline/short_run.hpp>
 
 #include <gtest/gtest.h>
 
 #include <set>
 
+#include "nemesis/effects.hpp"
+#include "nemesis/short_run.hpp"
 #include "scripted_port.hpp"
 #include "tests/workloads/golden.hpp"
 

@@ -1,9 +1,9 @@
-#include <faultline/shrink_schedule.hpp>
 
 #include <gtest/gtest.h>
 
 #include <bit>
 
+#include "nemesis/shrink_schedule.hpp"
 #include "tests/support/cases.hpp"
 
 namespace faultline {

@@ -1,7 +1,8 @@
 #include <faultline/formats.hpp>
-#include <faultline/story.hpp>
 
 #include <gtest/gtest.h>
+
+#include "nemesis/story.hpp"
 
 namespace faultline {
 namespace {

@@ -1,5 +1,4 @@
 // The campaign's report: the verdict of the night from its counts, and four formats that no text of a run can break.
-#include <faultline/campaign_report.hpp>
 
 #include <gtest/gtest.h>
 
@@ -11,6 +10,7 @@
 #include "markup.hpp"
 #include "reports/campaign/campaign_lines.hpp"
 #include "reports/campaign/campaign_page.hpp"
+#include "reports/campaign_report.hpp"
 
 namespace faultline {
 namespace {

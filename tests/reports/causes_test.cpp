@@ -1,11 +1,11 @@
 // The causes of anomalies, the rule for "lost", and which finding a report is about.
-#include <faultline/causes.hpp>
 #include <faultline/formats.hpp>
-#include <faultline/outcome.hpp>
 
 #include <gtest/gtest.h>
 
 #include "history/base/long_durations.hpp"
+#include "reports/causes.hpp"
+#include "reports/outcome.hpp"
 
 namespace faultline {
 namespace {

@@ -1,10 +1,10 @@
 // The one outcome of a run, and what it calls lost.
 #include <faultline/checker.hpp>
-#include <faultline/identity.hpp>
-#include <faultline/outcome.hpp>
 
 #include <gtest/gtest.h>
 
+#include "reports/identity.hpp"
+#include "reports/outcome.hpp"
 #include "samples.hpp"
 
 namespace faultline {

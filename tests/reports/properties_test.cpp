@@ -1,11 +1,11 @@
 // The list of properties decides the exit code, and every format shows it.
-#include <faultline/campaign_report.hpp>
-#include <faultline/outcome.hpp>
 
 #include <gtest/gtest.h>
 
 #include "reports/campaign/campaign_lines.hpp"
 #include "reports/campaign/campaign_page.hpp"
+#include "reports/campaign_report.hpp"
+#include "reports/outcome.hpp"
 #include "samples.hpp"
 
 namespace faultline {

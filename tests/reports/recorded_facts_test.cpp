@@ -1,15 +1,15 @@
 // Sentences follow from what a run recorded, and what version 0.6 stored as words is still understood.
-#include <faultline/client_names.hpp>
 #include <faultline/formats.hpp>
-#include <faultline/identity.hpp>
-#include <faultline/node_cause.hpp>
-#include <faultline/outcome.hpp>
 
 #include <gtest/gtest.h>
 
 #include <fstream>
 
+#include "history/client_names.hpp"
+#include "history/node_cause.hpp"
 #include "history/raft/rule_notes.hpp"
+#include "reports/identity.hpp"
+#include "reports/outcome.hpp"
 #include "reports/properties/property_list.hpp"
 #include "reports/run/run_account.hpp"
 #include "reports/stored/versions.hpp"

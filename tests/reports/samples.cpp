@@ -1,6 +1,5 @@
 #include "samples.hpp"
 
-#include <faultline/causes.hpp>
 #include <faultline/checker.hpp>
 #include <faultline/formats.hpp>
 #include <faultline/rng.hpp>
@@ -9,6 +8,8 @@
 #include <cmath>
 #include <string_view>
 #include <utility>
+
+#include "reports/causes.hpp"
 
 namespace faultline::samples {
 

@@ -43,7 +43,7 @@ ROOMS = {
     'nemesis': (('history', 'workloads'), True),
     'reports': (('history', 'checker'), True),
     'adapters/live/clock': (('history/base',), False),
-    'adapters/live/disk': (('history/base', 'nemesis/faultline/action.hpp', 'nemesis/faultline/node_view.hpp',
+    'adapters/live/disk': (('history/base', 'nemesis/action.hpp', 'nemesis/node_view.hpp',
                             'nemesis/power_loss.hpp'), False),
     'adapters/live': (('history', 'workloads', 'nemesis', 'adapters/live/clock', 'adapters/live/disk', *CHILDREN), False),
     'adapters/live/http': (('history', 'adapters/live'), False),

@@ -1,10 +1,9 @@
 // When two findings are one, in a run, in a tally and across campaigns.
 #include <gtest/gtest.h>
 
-#include <faultline/outcome.hpp>
-
 #include "adapters/features/campaign/ledger/earlier.hpp"
 #include "adapters/features/campaign/ledger/triage.hpp"
+#include "reports/outcome.hpp"
 
 namespace faultline::campaign {
 namespace {

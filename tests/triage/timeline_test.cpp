@@ -1,8 +1,6 @@
 // The smaller schedules that are proposed for a finding, the file that saves one, and the steps that tell it.
 #include <gtest/gtest.h>
 
-#include <faultline/effects.hpp>
-#include <faultline/episodes.hpp>
 #include <faultline/formats.hpp>
 
 #include <unistd.h>
@@ -10,7 +8,9 @@
 #include "adapters/features/campaign/commands/reproduce/conversion.hpp"
 #include "adapters/features/campaign/triage/finding_file.hpp"
 #include "adapters/run/record/run_info.hpp"
+#include "nemesis/effects.hpp"
 #include "nemesis/episode_records.hpp"
+#include "nemesis/episodes.hpp"
 
 namespace faultline {
 namespace {

@@ -1,6 +1,7 @@
-#include <faultline/analyses.hpp>
 
 #include <gtest/gtest.h>
+
+#include "workloads/analyses.hpp"
 
 namespace faultline {
 namespace {

@@ -1,5 +1,4 @@
 // The recovery check and the repeated final reads, against scripted clusters of three nodes.
-#include <faultline/recovery.hpp>
 
 #include <gtest/gtest.h>
 
@@ -8,6 +7,7 @@
 #include <tuple>
 
 #include "scripted_world.hpp"
+#include "workloads/recovery.hpp"
 #include "workloads/service/service_watch.hpp"
 
 namespace faultline {

@@ -1,10 +1,10 @@
 // The run loop against a simulated clock: what is recorded, in which order, and how a run ends.
-#include <faultline/run.hpp>
 
 #include <gtest/gtest.h>
 
 #include "scripted_world.hpp"
 #include "tests/support/generators.hpp"
+#include "workloads/run.hpp"
 
 namespace faultline {
 namespace {

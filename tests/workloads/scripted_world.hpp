@@ -4,7 +4,6 @@
 
 #include <faultline/history.hpp>
 #include <faultline/rng.hpp>
-#include <faultline/run.hpp>
 #include <faultline/world.hpp>
 
 #include <functional>
@@ -12,6 +11,8 @@
 #include <string>
 #include <utility>
 #include <vector>
+
+#include "workloads/run.hpp"
 
 namespace faultline {
 

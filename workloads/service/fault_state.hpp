@@ -9,9 +9,8 @@
 // but no more than the limit of a recovery in all. A passed audit ends all of these allowances but the first.
 #pragma once
 
-#include <faultline/fault_record.hpp>
-
 #include "expectation.hpp"
+#include "history/fault_record.hpp"
 
 namespace faultline::service {
 

@@ -1,9 +1,8 @@
 #include "service_watch.hpp"
 
-#include <faultline/node_cause.hpp>
-
 #include <array>
 
+#include "history/node_cause.hpp"
 #include "wait_events.hpp"
 #include "workloads/proposed.hpp"
 

@@ -5,10 +5,9 @@
 // ones become notes of the history. The watch sends nothing itself. Pure; one thread.
 #pragma once
 
-#include <faultline/recovery.hpp>
-
 #include "fault_state.hpp"
 #include "serving_nodes.hpp"
+#include "workloads/recovery.hpp"
 
 namespace faultline::service {
 

@@ -4,10 +4,10 @@
 // served several requests with no failure and no fault in between. That is then owed for the rest of the run.
 #pragma once
 
-#include <faultline/recovery.hpp>
-
 #include <algorithm>
 #include <map>
+
+#include "workloads/recovery.hpp"
 
 namespace faultline::service {
 

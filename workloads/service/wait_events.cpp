@@ -1,10 +1,9 @@
 #include "wait_events.hpp"
 
-#include <faultline/node_cause.hpp>
-
 #include <fmt/format.h>
 
 #include "history/base/phrases.hpp"
+#include "history/node_cause.hpp"
 
 namespace faultline::service {
 namespace {

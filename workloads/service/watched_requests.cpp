@@ -1,9 +1,9 @@
 // How a ServiceWatch turns requests and their answers into expectations.
-#include <faultline/addressed.hpp>
 #include <faultline/text.hpp>
 
 #include "requests.hpp"
 #include "service_watch.hpp"
+#include "workloads/addressed.hpp"
 
 namespace faultline::service {
 namespace {

@@ -1,15 +1,14 @@
 // faultline check: judges histories recorded anywhere.
-#include <faultline/durability.hpp>
-#include <faultline/outcome.hpp>
-#include <faultline/tested.hpp>
 
 #include <fmt/format.h>
 
 #include "adapters/options/units.hpp"
 #include "adapters/platform/memory_left.hpp"
 #include "adapters/platform/read_file.hpp"
+#include "checker/durability.hpp"
 #include "checker/hinges.hpp"
 #include "checker/txn/judge.hpp"
+#include "checker/verdict_worth.hpp"
 #include "checking.hpp"
 #include "choose_model.hpp"
 #include "commands.hpp"
@@ -21,6 +20,7 @@
 #include "reading/other_readings.hpp"
 #include "reading/unchecked.hpp"
 #include "reports/causes/broken_rules.hpp"
+#include "reports/outcome.hpp"
 #include "reports/properties/program_properties.hpp"
 #include "store_directory.hpp"
 

@@ -4,11 +4,12 @@
 
 #include <algorithm>
 
+#include "checker/consistency.hpp"
+
 #if defined(__linux__)
 #include <sys/prctl.h>
 #endif
 
-#include <faultline/consistency.hpp>
 #include "adapters/options/units.hpp"
 #include "adapters/platform/memory_left.hpp"
 #include "adapters/platform/spelling.hpp"

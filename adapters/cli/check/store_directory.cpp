@@ -1,12 +1,11 @@
 #include "store_directory.hpp"
 
-#include <faultline/consistency.hpp>
-
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <filesystem>
 
+#include "checker/consistency.hpp"
 #include "history/mvcc/etcd_directory.hpp"
 
 namespace faultline::cli {

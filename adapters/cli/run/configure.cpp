@@ -3,7 +3,6 @@
 #include <faultline/systems/needs.hpp>
 
 #include <fmt/format.h>
-#include <faultline/online.hpp>
 
 #include "adapters/live/secrets/secret_search.hpp"
 #include "adapters/options/units.hpp"
@@ -12,6 +11,7 @@
 #include "adapters/run/schedule_file.hpp"
 #include "check/judge.hpp"
 #include "check/model_option.hpp"
+#include "checker/online.hpp"
 #include "default_skew.hpp"
 #include "features.hpp"
 #include "mvcc_options.hpp"

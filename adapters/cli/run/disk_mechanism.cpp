@@ -1,6 +1,5 @@
 #include "disk_mechanism.hpp"
 
-#include <faultline/episodes.hpp>
 #include <faultline/formats.hpp>
 #include <faultline/live/local_cluster.hpp>
 #include <faultline/nemesis.hpp>
@@ -8,6 +7,7 @@
 #include <algorithm>
 
 #include "history/base/phrases.hpp"
+#include "nemesis/episodes.hpp"
 
 namespace faultline::cli {
 namespace {

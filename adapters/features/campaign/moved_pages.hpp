@@ -3,10 +3,11 @@
 // A page that is opened from a disk corrects its commands by script. These functions are for readers without one.
 #pragma once
 
-#include <faultline/campaign_report.hpp>
 #include <faultline/result.hpp>
 
 #include <filesystem>
+
+#include "reports/campaign_report.hpp"
 
 namespace faultline::campaign {
 

@@ -1,7 +1,6 @@
 // From the results in one or many folders to the pages of a campaign: the same code for `campaign`, for one shard, and for `merge`.
 #pragma once
 
-#include <faultline/campaign_report.hpp>
 #include <faultline/result.hpp>
 
 #include <filesystem>
@@ -13,6 +12,7 @@
 #include "ledger/earlier.hpp"
 #include "ledger/matrix.hpp"
 #include "ledger/shard.hpp"
+#include "reports/campaign_report.hpp"
 #include "stored_pictures.hpp"
 
 namespace faultline::campaign {

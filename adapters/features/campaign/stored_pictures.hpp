@@ -1,13 +1,12 @@
 // Reads the pictures of a campaign's findings from the report.json of their runs.
 #pragma once
 
-#include <faultline/campaign_report.hpp>
-
 #include <filesystem>
 #include <functional>
 #include <map>
 #include <string>
 
+#include "reports/campaign_report.hpp"
 #include "reports/steps/step_picture.hpp"
 
 namespace faultline::campaign {

@@ -1,13 +1,13 @@
 // Link: one direction between two places of the network, with the faults that lie on it and what they did.
 #pragma once
 
-#include <faultline/action.hpp>
 #include <faultline/rng.hpp>
 
 #include <cstdint>
 #include <deque>
 #include <vector>
 
+#include "nemesis/action.hpp"
 #include "queue.hpp"
 
 namespace faultline::sim {

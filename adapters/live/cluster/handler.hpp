@@ -6,10 +6,9 @@
 
 #include <algorithm>
 
-#include <faultline/action.hpp>
-#include <faultline/skipped.hpp>
-
 #include "cluster.hpp"
+#include "nemesis/action.hpp"
+#include "nemesis/skipped.hpp"
 
 namespace faultline::live {
 

@@ -1,7 +1,5 @@
 #include <faultline/live/local_cluster.hpp>
 
-#include <faultline/node_cause.hpp>
-
 #include "faults/actions.hpp"
 #include "faults/clock.hpp"
 #include "faults/daemons.hpp"
@@ -13,6 +11,7 @@
 #include "faults/procedures.hpp"
 #include "faults/restarts.hpp"
 #include "faults/rot.hpp"
+#include "history/node_cause.hpp"
 #include "supervision/supervisor.hpp"
 
 namespace faultline::live {

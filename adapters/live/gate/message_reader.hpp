@@ -4,11 +4,10 @@
 // back.
 #pragma once
 
-#include <faultline/node_view.hpp>
-
 #include <functional>
 
 #include "history/raft/raft_message.hpp"
+#include "nemesis/node_view.hpp"
 
 namespace faultline::live {
 

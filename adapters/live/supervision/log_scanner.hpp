@@ -10,8 +10,9 @@
 #include <vector>
 
 #include <faultline/live/log_patterns.hpp>
-#include <faultline/node_cause.hpp>
 #include <faultline/time.hpp>
+
+#include "history/node_cause.hpp"
 
 namespace faultline::live {
 

@@ -2,14 +2,14 @@
 
 #include <fmt/format.h>
 
-#include <faultline/analyses.hpp>
-#include <faultline/fault_record.hpp>
-#include <faultline/node_cause.hpp>
 #include <faultline/text.hpp>
 
 #include "fault_steps.hpp"
 #include "history/base/phrases.hpp"
+#include "history/fault_record.hpp"
+#include "history/node_cause.hpp"
 #include "nemesis/episode_records.hpp"
+#include "workloads/analyses.hpp"
 
 namespace faultline::runner {
 namespace {

@@ -1,8 +1,5 @@
 #include "fault_steps.hpp"
 
-#include <faultline/effects.hpp>
-#include <faultline/fault_timeline.hpp>
-#include <faultline/story.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -11,7 +8,10 @@
 
 #include "history/base/phrases.hpp"
 #include "history/stored_fields.hpp"
+#include "nemesis/effects.hpp"
 #include "nemesis/episode_records.hpp"
+#include "nemesis/fault_timeline.hpp"
+#include "nemesis/story.hpp"
 #include "reports/run/faults.hpp"
 
 namespace faultline::runner {

@@ -1,9 +1,4 @@
 // What happened in a run until one of its findings. A step is told only if the history shows that it happened.
-#include <faultline/client_names.hpp>
-#include <faultline/fault_record.hpp>
-#include <faultline/fault_timeline.hpp>
-#include <faultline/identity.hpp>
-#include <faultline/node_cause.hpp>
 #include <faultline/system_event.hpp>
 #include <faultline/text.hpp>
 
@@ -15,11 +10,16 @@
 #include "differing_key.hpp"
 #include "fault_steps.hpp"
 #include "history/base/phrases.hpp"
+#include "history/client_names.hpp"
+#include "history/fault_record.hpp"
 #include "history/faults/leaders.hpp"
+#include "history/node_cause.hpp"
 #include "history/raft/rule_notes.hpp"
 #include "history/stored_fields.hpp"
 #include "nemesis/episode_records.hpp"
+#include "nemesis/fault_timeline.hpp"
 #include "record/run_info.hpp"
+#include "reports/identity.hpp"
 #include "reports/words.hpp"
 #include "test_steps.hpp"
 

@@ -1,11 +1,10 @@
 #include "test_steps.hpp"
 
-#include <faultline/fault_record.hpp>
-
 #include <fmt/format.h>
 
 #include <algorithm>
 
+#include "history/fault_record.hpp"
 #include "history/faults/leaders.hpp"
 #include "history/stored_fields.hpp"
 #include "nemesis/episode_records.hpp"

@@ -1,8 +1,8 @@
 #include <faultline/formats.hpp>
-#include <faultline/story.hpp>
 
 #include <fmt/format.h>
 
+#include "nemesis/story.hpp"
 #include "parts.hpp"
 
 namespace faultline::runner {

@@ -1,8 +1,6 @@
 #include "conclude.hpp"
 
-#include <faultline/analyses.hpp>
 #include <faultline/formats.hpp>
-#include <faultline/short_run.hpp>
 
 #include <fmt/format.h>
 
@@ -15,6 +13,7 @@
 #include "history/base/phrases.hpp"
 #include "history/stored_fields.hpp"
 #include "known_bugs.hpp"
+#include "nemesis/short_run.hpp"
 #include "node_logs.hpp"
 #include "online_watch.hpp"
 #include "reports/causes/broken_rules.hpp"
@@ -24,6 +23,7 @@
 #include "results/judge.hpp"
 #include "results/run_files.hpp"
 #include "run_info.hpp"
+#include "workloads/analyses.hpp"
 
 namespace faultline::runner {
 

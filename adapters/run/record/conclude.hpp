@@ -1,12 +1,11 @@
 // The second half of a run, which `report` repeats from a run directory: the analyses of its history, and all its files.
 #pragma once
 
-#include <faultline/outcome.hpp>
-
 #include <memory>
 
 #include "adapters/platform/progress.hpp"
 #include "progress_file.hpp"
+#include "reports/outcome.hpp"
 #include "results/run_directory.hpp"
 #include "run_config.hpp"
 

@@ -1,8 +1,6 @@
 #include "fault_goals.hpp"
 
-#include <faultline/effects.hpp>
 #include <faultline/nemesis.hpp>
-#include <faultline/tested.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -12,8 +10,10 @@
 #include <set>
 #include <span>
 
+#include "checker/verdict_worth.hpp"
 #include "extension.hpp"
 #include "history/base/phrases.hpp"
+#include "nemesis/effects.hpp"
 #include "nemesis/unknown_request.hpp"
 #include "schedule_file.hpp"
 

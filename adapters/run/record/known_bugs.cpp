@@ -1,7 +1,7 @@
 #include "known_bugs.hpp"
 
-#include <faultline/fault_record.hpp>
-#include <faultline/identity.hpp>
+#include "history/fault_record.hpp"
+#include "reports/identity.hpp"
 
 namespace faultline::runner {
 namespace {

@@ -1,6 +1,5 @@
 #include "probe_goals.hpp"
 
-#include <faultline/analyses.hpp>
 #include <faultline/system_event.hpp>
 
 #include <fmt/format.h>
@@ -11,6 +10,7 @@
 
 #include "history/base/phrases.hpp"
 #include "history/unreadable_reply.hpp"
+#include "workloads/analyses.hpp"
 #include "workloads/service/service_watch.hpp"
 
 namespace faultline::runner {

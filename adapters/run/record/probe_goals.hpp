@@ -4,9 +4,9 @@
 #pragma once
 
 #include <faultline/properties.hpp>
-#include <faultline/recovery.hpp>
 
 #include "run_config.hpp"
+#include "workloads/recovery.hpp"
 
 namespace faultline::runner {
 

@@ -1,6 +1,5 @@
 #include "run_info.hpp"
 
-#include <faultline/effects.hpp>
 #include <faultline/workload.hpp>
 
 #include <faultline/systems/record.hpp>
@@ -10,6 +9,7 @@
 #include "adapters/platform/system.hpp"
 #include "extension.hpp"
 #include "history/base/phrases.hpp"
+#include "nemesis/effects.hpp"
 #include "node_logs.hpp"
 #include "sampling.hpp"
 

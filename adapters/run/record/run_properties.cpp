@@ -1,7 +1,5 @@
 #include "run_properties.hpp"
 
-#include <faultline/analyses.hpp>
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -11,6 +9,7 @@
 #include "nemesis/episode_records.hpp"
 #include "reports/causes/broken_rules.hpp"
 #include "run_figures.hpp"
+#include "workloads/analyses.hpp"
 #include "workloads/maelstrom/workloads.hpp"
 #include "workloads/proposed.hpp"
 #include "workloads/service/requests.hpp"

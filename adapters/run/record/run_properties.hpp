@@ -1,9 +1,9 @@
 // The properties that a live run sets out to show, and its evidence for them. Pure.
 #pragma once
 
-#include <faultline/node_view.hpp>
 #include <faultline/properties.hpp>
 
+#include "nemesis/node_view.hpp"
 #include "probe_goals.hpp"
 #include "workloads/service/service_watch.hpp"
 

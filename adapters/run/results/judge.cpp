@@ -1,9 +1,5 @@
 #include "judge.hpp"
 
-#include <faultline/causes.hpp>
-#include <faultline/consistency.hpp>
-#include <faultline/wrong_reads.hpp>
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -11,9 +7,12 @@
 #include "adapters/platform/memory_left.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/run/model_program/process.hpp"
+#include "checker/consistency.hpp"
 #include "checker/cumulative/cumulative.hpp"
 #include "checker/explain/time_limit.hpp"
+#include "checker/wrong_reads.hpp"
 #include "history/faults/fault_doubts.hpp"
+#include "reports/causes.hpp"
 #include "reports/properties/program_properties.hpp"
 
 namespace faultline::runner {

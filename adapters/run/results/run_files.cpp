@@ -2,12 +2,11 @@
 
 #include <fstream>
 
-#include <faultline/causes.hpp>
-
 #include "adapters/live/secrets/secret_search.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/system.hpp"
 #include "history/base/sha256.hpp"
+#include "reports/causes.hpp"
 #include "reports/conclusion.hpp"
 
 namespace faultline::runner {

@@ -1,8 +1,7 @@
 // The wrong reads of one key: each model's operations in terms of a RegisterTrace and an ElementTrace.
 #pragma once
 
-#include <faultline/wrong_reads.hpp>
-
+#include "checker/wrong_reads.hpp"
 #include "problem.hpp"
 
 namespace faultline::read_analysis {

@@ -11,8 +11,7 @@
 #include <set>
 #include <vector>
 
-#include <faultline/wrong_reads.hpp>
-
+#include "checker/wrong_reads.hpp"
 #include "problem.hpp"
 
 namespace faultline::read_analysis {

@@ -1,4 +1,3 @@
-#include <faultline/wrong_reads.hpp>
 
 #include <algorithm>
 #include <map>
@@ -6,6 +5,7 @@
 
 #include <faultline/certificate.hpp>
 
+#include "checker/wrong_reads.hpp"
 #include "engines.hpp"
 #include "explain/explain.hpp"
 #include "key_reads.hpp"

@@ -4,11 +4,11 @@
 // from the sum. Pure.
 #pragma once
 
-#include <faultline/recipe.hpp>
 #include <map>
 #include <set>
 
 #include "nemesis/episode_records.hpp"
+#include "nemesis/recipe.hpp"
 
 namespace faultline::composed {
 

@@ -1,10 +1,10 @@
-#include <faultline/recipe.hpp>
 
 #include <algorithm>
 #include <array>
 
 #include "drawing/draw.hpp"
 #include "history/base/phrases.hpp"
+#include "nemesis/recipe.hpp"
 #include "sampler.hpp"
 #include "strict.hpp"
 #include "words.hpp"

@@ -1,9 +1,8 @@
 // Chooses the composed episodes of a run. Pure.
 #pragma once
 
-#include <faultline/episodes.hpp>
-
 #include "experience.hpp"
+#include "nemesis/episodes.hpp"
 
 namespace faultline::composed {
 

@@ -1,7 +1,7 @@
 // A ComposedEpisode as a Recipe, which is the form in which it is sampled, counted and written. Pure.
 #pragma once
 
-#include <faultline/recipe.hpp>
+#include "nemesis/recipe.hpp"
 
 namespace faultline::composed {
 

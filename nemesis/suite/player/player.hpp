@@ -12,14 +12,14 @@
 #pragma once
 
 #include <faultline/nemesis.hpp>
-#include <faultline/node_view.hpp>
-#include <faultline/recovery.hpp>
 #include <faultline/schedule.hpp>
 
 #include "nemesis/episode_records.hpp"
+#include "nemesis/node_view.hpp"
 #include "nemesis/suite/episodes/episode_faults.hpp"
 #include "nemesis/suite/stage/stage.hpp"
 #include "nemesis/suite/steps/scenario.hpp"
+#include "workloads/recovery.hpp"
 #include "workloads/service/service_watch.hpp"
 
 namespace faultline::composed {

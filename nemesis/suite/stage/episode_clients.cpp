@@ -3,13 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <faultline/addressed.hpp>
-#include <faultline/recovery.hpp>
 #include <faultline/schedule.hpp>
 #include <faultline/text.hpp>
 
+#include "workloads/addressed.hpp"
 #include "workloads/padding.hpp"
 #include "workloads/proposed.hpp"
+#include "workloads/recovery.hpp"
 #include "workloads/service/requests.hpp"
 
 namespace faultline::composed {

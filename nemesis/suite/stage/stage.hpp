@@ -7,13 +7,13 @@
 
 #include <faultline/composed_episode.hpp>
 #include <faultline/nemesis.hpp>
-#include <faultline/node_view.hpp>
 
 #include "clock_promise.hpp"
 #include "episode_clients.hpp"
 #include "facts.hpp"
 #include "history/raft/raft_situations.hpp"
 #include "message_filter.hpp"
+#include "nemesis/node_view.hpp"
 #include "nemesis/test_notes.hpp"
 #include "nemesis_calls.hpp"
 #include "script.hpp"

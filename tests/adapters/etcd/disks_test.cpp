@@ -10,10 +10,10 @@
 #include <faultline/checker.hpp>
 #include <faultline/live/live_world.hpp>
 #include <faultline/live/local_cluster.hpp>
-#include <faultline/run.hpp>
 #include <faultline/workload.hpp>
 
 #include "adapters/live/local/procfs.hpp"
+#include "workloads/run.hpp"
 
 namespace faultline::etcd {
 namespace {

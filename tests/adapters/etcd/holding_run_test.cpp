@@ -6,9 +6,10 @@
 #include <faultline/checker.hpp>
 #include <faultline/live/clock.hpp>
 #include <faultline/live/live_world.hpp>
-#include <faultline/run.hpp>
 #include <faultline/schedule.hpp>
 #include <faultline/workload.hpp>
+
+#include "workloads/run.hpp"
 
 namespace faultline::etcd {
 namespace {

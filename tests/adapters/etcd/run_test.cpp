@@ -7,8 +7,9 @@
 #include <faultline/checker.hpp>
 #include <faultline/live/live_world.hpp>
 #include <faultline/nemesis.hpp>
-#include <faultline/run.hpp>
 #include <faultline/workload.hpp>
+
+#include "workloads/run.hpp"
 
 namespace faultline::etcd {
 namespace {

@@ -1,10 +1,9 @@
 // The check between two episodes, and the judgement that a node is starved.
 #include <gtest/gtest.h>
 
-#include <faultline/recovery.hpp>
-
 #include "adapters/live/replicas/catch_up.hpp"
 #include "adapters/live/supervision/overload.hpp"
+#include "workloads/recovery.hpp"
 #include "workloads/service/expectation.hpp"
 
 namespace faultline::live::catching_up {

@@ -14,10 +14,9 @@
 #include <mutex>
 #include <stdexcept>
 
-#include <faultline/run.hpp>
-
 #include "support.hpp"
 #include "tests/support/generators.hpp"
+#include "workloads/run.hpp"
 
 namespace faultline::live {
 namespace {

@@ -1,11 +1,11 @@
 // Clients that get in each other's way are no outage, and a run that does hold its faults back says so.
-#include <faultline/run.hpp>
 
 #include <gtest/gtest.h>
 
 #include "adapters/run/record/run_info.hpp"
 #include "reports/run/run_account.hpp"
 #include "tests/workloads/scripted_world.hpp"
+#include "workloads/run.hpp"
 #include "workloads/service/service_watch.hpp"
 
 namespace faultline::runner {

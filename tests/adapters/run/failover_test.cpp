@@ -2,11 +2,11 @@
 
 #include <faultline/formats.hpp>
 #include <faultline/grudge.hpp>
-#include <faultline/recovery.hpp>
 
 #include <gtest/gtest.h>
 
 #include "adapters/features/suite/presets/landmarks.hpp"
+#include "workloads/recovery.hpp"
 
 namespace faultline::runner {
 namespace {

@@ -2,14 +2,15 @@
 // by its own bookkeeping whether it has broken a promise, and when it could serve.
 #pragma once
 
-#include <faultline/addressed.hpp>
 #include <faultline/nemesis.hpp>
-#include <faultline/node_view.hpp>
 #include <faultline/schedule.hpp>
 #include <faultline/world.hpp>
 
 #include <algorithm>
 #include <map>
+
+#include "nemesis/node_view.hpp"
+#include "workloads/addressed.hpp"
 
 namespace faultline::runner {
 

@@ -1,8 +1,6 @@
 // Records a run against a FakeCluster, with the real player, run loop and watch.
 #pragma once
 
-#include <faultline/run.hpp>
-
 #include <gtest/gtest.h>
 
 #include <functional>
@@ -11,6 +9,7 @@
 #include "adapters/run/record/run_properties.hpp"
 #include "adapters/run/run_plan.hpp"
 #include "fake_cluster.hpp"
+#include "workloads/run.hpp"
 
 namespace faultline::runner {
 

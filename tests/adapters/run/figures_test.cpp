@@ -1,6 +1,5 @@
 // The twin of the printed figures: what a result says of a run must be what its FakeCluster knows.
 #include <faultline/checker.hpp>
-#include <faultline/effects.hpp>
 #include <faultline/formats.hpp>
 #include <faultline/grudge.hpp>
 #include <faultline/report.hpp>
@@ -11,6 +10,7 @@
 #include "adapters/run/record/evidence.hpp"
 #include "adapters/run/record/run_figures.hpp"
 #include "fake_run.hpp"
+#include "nemesis/effects.hpp"
 #include "tests/support/cases.hpp"
 
 namespace faultline::runner {

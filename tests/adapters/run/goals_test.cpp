@@ -6,7 +6,6 @@
 
 #include <faultline/formats.hpp>
 #include <faultline/nemesis.hpp>
-#include <faultline/outcome.hpp>
 
 #include <algorithm>
 #include <map>
@@ -14,6 +13,7 @@
 
 #include "adapters/run/record/evidence.hpp"
 #include "history/base/phrases.hpp"
+#include "reports/outcome.hpp"
 
 namespace faultline::runner {
 namespace {

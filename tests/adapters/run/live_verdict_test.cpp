@@ -1,7 +1,5 @@
 // The twin of the live verdict: the real player, run loop, watch, checker and exit rule against a FakeCluster.
 #include <faultline/checker.hpp>
-#include <faultline/outcome.hpp>
-#include <faultline/run.hpp>
 
 #include <gtest/gtest.h>
 
@@ -11,7 +9,9 @@
 #include "adapters/run/run_plan.hpp"
 #include "fake_run.hpp"
 #include "nemesis/episode_records.hpp"
+#include "reports/outcome.hpp"
 #include "tests/support/cases.hpp"
+#include "workloads/run.hpp"
 
 namespace faultline::runner {
 namespace {

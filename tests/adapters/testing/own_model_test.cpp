@@ -4,10 +4,11 @@
 #include <algorithm>
 #include <numeric>
 
-#include <faultline/causes.hpp>
 #include <faultline/report.hpp>
 #include <faultline/rng.hpp>
 #include <faultline/verified.hpp>
+
+#include "reports/causes.hpp"
 
 namespace faultline {
 namespace {

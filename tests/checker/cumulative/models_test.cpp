@@ -1,8 +1,7 @@
 // The models versioned-kv and counter-with-total, against brute force and on long histories.
 #include <gtest/gtest.h>
 
-#include <faultline/tested.hpp>
-
+#include "checker/verdict_worth.hpp"
 #include "simulated.hpp"
 #include "tests/support/cases.hpp"
 

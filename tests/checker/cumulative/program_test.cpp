@@ -2,9 +2,9 @@
 #include <gtest/gtest.h>
 
 #include <faultline/formats.hpp>
-#include <faultline/tested.hpp>
 
 #include "checker/program/program.hpp"
+#include "checker/verdict_worth.hpp"
 #include "function_channel.hpp"
 #include "simulated.hpp"
 #include "tests/support/cases.hpp"

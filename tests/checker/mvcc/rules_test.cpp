@@ -4,10 +4,10 @@
 #include <fstream>
 #include <sstream>
 
-#include <faultline/explain.hpp>
 #include <faultline/formats.hpp>
 #include <faultline/verified.hpp>
 
+#include "checker/explain.hpp"
 #include "no_legal_log.hpp"
 #include "random_history.hpp"
 #include "tests/support/paths.hpp"

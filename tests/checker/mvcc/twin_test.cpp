@@ -3,10 +3,10 @@
 
 #include <iostream>
 
-#include <faultline/explain.hpp>
 #include <faultline/formats.hpp>
 #include <faultline/verified.hpp>
 
+#include "checker/explain.hpp"
 #include "no_legal_log.hpp"
 #include "random_history.hpp"
 #include "tests/support/cases.hpp"

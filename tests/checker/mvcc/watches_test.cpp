@@ -1,10 +1,10 @@
 // Random watches on random histories: faithful ones are legal, and the verifier confirms whatever damage is found.
 #include <gtest/gtest.h>
 
-#include <faultline/explain.hpp>
 #include <faultline/formats.hpp>
 #include <faultline/verified.hpp>
 
+#include "checker/explain.hpp"
 #include "no_legal_log.hpp"
 #include "random_history.hpp"
 #include "tests/support/cases.hpp"

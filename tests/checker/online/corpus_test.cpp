@@ -4,8 +4,8 @@
 #include <cstdio>
 
 #include <faultline/formats.hpp>
-#include <faultline/online.hpp>
 
+#include "checker/online.hpp"
 #include "tests/support/corpus.hpp"
 
 namespace faultline::test {

@@ -1,13 +1,13 @@
 // The online checker against the dumb oracle, the check after the run, and its own bounds.
 //
 // FL_ONLINE_TINY=N runs N tiny histories per model.
-#include <faultline/online.hpp>
 
 #include <gtest/gtest.h>
 
 #include <cstdlib>
 
 #include "checker/models/plain.hpp"
+#include "checker/online.hpp"
 #include "checker/prepare.hpp"
 #include "tests/checker/histories/by_construction.hpp"
 #include "tests/checker/histories/tiny.hpp"

@@ -5,10 +5,10 @@
 #include <map>
 #include <set>
 
-#include <faultline/explain.hpp>
 #include <faultline/rng.hpp>
 #include <faultline/verified.hpp>
 
+#include "checker/explain.hpp"
 #include "tests/support/cases.hpp"
 
 namespace faultline {

@@ -2,9 +2,9 @@
 #include <gtest/gtest.h>
 
 #include <faultline/checker.hpp>
-#include <faultline/explain.hpp>
 #include <faultline/rng.hpp>
 
+#include "checker/explain.hpp"
 #include "checker/explain/recording.hpp"
 #include "support.hpp"
 #include "tests/checker/histories/tiny.hpp"

@@ -1,11 +1,11 @@
 // The analysis of wrong reads against exhaustive search, on small random histories of a store that answers from old states.
 #include <faultline/rng.hpp>
-#include <faultline/wrong_reads.hpp>
 
 #include <gtest/gtest.h>
 
 #include <set>
 
+#include "checker/wrong_reads.hpp"
 #include "support.hpp"
 #include "tests/support/cases.hpp"
 

@@ -1,7 +1,8 @@
 #include <gtest/gtest.h>
 
 #include <faultline/checker.hpp>
-#include <faultline/durability.hpp>
+
+#include "checker/durability.hpp"
 
 namespace faultline::test {
 namespace {

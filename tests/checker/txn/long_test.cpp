@@ -3,9 +3,9 @@
 
 #include <faultline/certificate.hpp>
 #include <faultline/formats.hpp>
-#include <faultline/online.hpp>
 #include <faultline/rng.hpp>
 
+#include "checker/online.hpp"
 #include "database.hpp"
 #include "tests/support/writers/writers.hpp"
 

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include <faultline/certificate.hpp>
-#include <faultline/consistency.hpp>
 #include <faultline/rng.hpp>
 
+#include "checker/consistency.hpp"
 #include "tests/support/cases.hpp"
 
 namespace faultline::test {

@@ -6,8 +6,9 @@
 #include <set>
 
 #include <faultline/certificate.hpp>
-#include <faultline/explain.hpp>
 #include <faultline/rng.hpp>
+
+#include "checker/explain.hpp"
 
 namespace faultline::test {
 namespace {

@@ -1,8 +1,9 @@
 // The options from which the tests sample composed episodes.
 #pragma once
 
-#include <faultline/episodes.hpp>
 #include <faultline/swarm.hpp>
+
+#include "nemesis/episodes.hpp"
 
 namespace faultline::composed {
 

@@ -1,11 +1,10 @@
 // ToyCluster: a cluster that is only positions and roles, on a virtual clock, for the Player to play against.
 #pragma once
 
-#include <faultline/addressed.hpp>
-
 #include <gtest/gtest.h>
 
 #include "nemesis/suite/player/player.hpp"
+#include "workloads/addressed.hpp"
 
 namespace faultline::composed {
 

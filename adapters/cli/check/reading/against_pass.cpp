@@ -3,13 +3,13 @@
 
 #include <algorithm>
 #include <array>
-#include <faultline/consistency.hpp>
 #include <faultline/text.hpp>
 #include <map>
 #include <set>
 
 #include "check/fields_option.hpp"
 #include "check/initial_by_key.hpp"
+#include "checker/consistency.hpp"
 #include "failure_words.hpp"
 #include "history/base/phrases.hpp"
 #include "history/mapping/vocabulary.hpp"

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <deque>
-#include <faultline/client_names.hpp>
 #include <map>
 #include <set>
 
@@ -11,6 +10,7 @@
 #include "checker/cumulative/cumulative.hpp"
 #include "checker/explain/recording.hpp"
 #include "history/base/phrases.hpp"
+#include "history/client_names.hpp"
 #include "history/mapping/vocabulary.hpp"
 #include "history/rewriting/independent.hpp"
 #include "suggestions.hpp"

@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <faultline/consistency.hpp>
 #include <faultline/text.hpp>
 #include <map>
 #include <set>
 
+#include "checker/consistency.hpp"
 #include "checker/explain/recording.hpp"
 #include "checker/prepare.hpp"
 #include "history/base/refusals.hpp"

@@ -3,14 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <faultline/consistency.hpp>
-#include <faultline/tested.hpp>
 #include <ranges>
 
 #include "check/fields_option.hpp"
+#include "checker/consistency.hpp"
 #include "checker/cumulative/cumulative.hpp"
 #include "checker/explain/recording.hpp"
 #include "checker/program/property_result.hpp"
+#include "checker/verdict_worth.hpp"
 #include "failure_words.hpp"
 #include "history/base/phrases.hpp"
 #include "history/mapping/vocabulary.hpp"

@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <faultline/tested.hpp>
 
 #include "adapters/run/model_program/process.hpp"
 #include "check/fields_option.hpp"
 #include "checker/hinges.hpp"
+#include "checker/verdict_worth.hpp"
 #include "guesses.hpp"
 #include "history/mapping/vocabulary.hpp"
 #include "suggestions.hpp"

@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <faultline/client_names.hpp>
 #include <faultline/text.hpp>
 #include <set>
 
 #include "history/base/phrases.hpp"
+#include "history/client_names.hpp"
 #include "history/mapping/vocabulary.hpp"
 
 namespace faultline::cli {

@@ -2,12 +2,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <faultline/consistency.hpp>
 #include <map>
 #include <set>
 
 #include "check/fields_option.hpp"
 #include "check/initial_by_key.hpp"
+#include "checker/consistency.hpp"
 #include "checker/cumulative/cumulative.hpp"
 #include "history/mapping/vocabulary.hpp"
 #include "suggestions.hpp"

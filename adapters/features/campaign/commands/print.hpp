@@ -1,11 +1,10 @@
 // The printed result of `campaign` and `merge`.
 #pragma once
 
-#include <faultline/campaign_report.hpp>
-
 #include <filesystem>
 
 #include "adapters/cli/console.hpp"
+#include "reports/campaign_report.hpp"
 
 namespace faultline::cli {
 

@@ -1,7 +1,7 @@
 // A run gives its advice in options of `faultline run`. A campaign takes those as keys of its file. Pure.
 #pragma once
 
-#include <faultline/campaign_report.hpp>
+#include "reports/campaign_report.hpp"
 
 namespace faultline::campaign {
 

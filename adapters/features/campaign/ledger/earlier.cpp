@@ -1,7 +1,6 @@
 #include "earlier.hpp"
 
 #include <faultline/formats.hpp>
-#include <faultline/identity.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -12,6 +11,7 @@
 
 #include "history/raft/raft_rules.hpp"
 #include "lost_faults.hpp"
+#include "reports/identity.hpp"
 
 namespace faultline::campaign {
 

@@ -6,7 +6,6 @@
 // command line.
 #pragma once
 
-#include <faultline/campaign_report.hpp>
 #include <faultline/result.hpp>
 
 #include <string>
@@ -15,6 +14,7 @@
 
 #include "marks.hpp"
 #include "reports/campaign/campaign_page.hpp"
+#include "reports/campaign_report.hpp"
 
 namespace faultline::campaign {
 

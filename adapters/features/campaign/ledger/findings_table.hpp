@@ -2,10 +2,9 @@
 // a command that shows it, and how its runs and those of its control ended. Pure.
 #pragma once
 
-#include <faultline/campaign_report.hpp>
-
 #include "matrix.hpp"
 #include "record.hpp"
+#include "reports/campaign_report.hpp"
 
 namespace faultline::campaign {
 

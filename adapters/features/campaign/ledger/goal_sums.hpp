@@ -3,11 +3,10 @@
 // One run makes up for what another lacked. What no run has met is required if the user asked for it by name.
 #pragma once
 
-#include <faultline/campaign_report.hpp>
-
 #include <map>
 
 #include "record.hpp"
+#include "reports/campaign_report.hpp"
 
 namespace faultline::campaign {
 

@@ -4,9 +4,9 @@
 // too, until the machine has the fault again or the user leaves it out.
 #pragma once
 
-#include <faultline/campaign_report.hpp>
-
 #include <set>
+
+#include "reports/campaign_report.hpp"
 
 namespace faultline::campaign {
 

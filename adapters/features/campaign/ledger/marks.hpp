@@ -1,12 +1,12 @@
 // The mark of each test of the Raft suite, as a later night or a pull request compares with it. Pure.
 #pragma once
 
-#include <faultline/campaign_report.hpp>
 #include <faultline/value.hpp>
 
 #include <set>
 
 #include "history/stored_fields.hpp"
+#include "reports/campaign_report.hpp"
 
 namespace faultline::campaign {
 

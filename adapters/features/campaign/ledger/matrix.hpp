@@ -7,7 +7,6 @@
 // Pure. Every problem of the file is found at once, each with line and column; nothing here looks at the machine.
 #pragma once
 
-#include <faultline/identity.hpp>
 #include <faultline/result.hpp>
 #include <faultline/time.hpp>
 
@@ -22,6 +21,7 @@
 #include <vector>
 
 #include "marks.hpp"
+#include "reports/identity.hpp"
 
 namespace faultline::campaign {
 

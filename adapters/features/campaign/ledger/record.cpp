@@ -1,7 +1,6 @@
 #include "record.hpp"
 
 #include <faultline/nemesis.hpp>
-#include <faultline/outcome.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -15,6 +14,7 @@
 #include "history/causes/rust_names.hpp"
 #include "history/raft/raft_rules.hpp"
 #include "history/stored_fields.hpp"
+#include "reports/outcome.hpp"
 #include "reports/stored/verdict.hpp"
 #include "run_options.hpp"
 

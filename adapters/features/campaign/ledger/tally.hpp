@@ -4,11 +4,10 @@
 // Its memory grows with the findings and the kinds of runs, not with the runs. Pure.
 #pragma once
 
-#include <faultline/campaign_report.hpp>
-
 #include <set>
 
 #include "record.hpp"
+#include "reports/campaign_report.hpp"
 
 namespace faultline::campaign {
 

@@ -4,8 +4,6 @@
 // Runs of a canary are apart: what they find is what was planted. Memory: findings and cells, not runs. Pure.
 #pragma once
 
-#include <faultline/campaign_report.hpp>
-
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -14,6 +12,7 @@
 #include "goal_sums.hpp"
 #include "matrix.hpp"
 #include "record.hpp"
+#include "reports/campaign_report.hpp"
 #include "shard.hpp"
 #include "tally.hpp"
 

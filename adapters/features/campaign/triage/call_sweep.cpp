@@ -1,9 +1,8 @@
 #include "call_sweep.hpp"
 
-#include <faultline/effects.hpp>
-
 #include "history/base/glob.hpp"
 #include "history/stored_fields.hpp"
+#include "nemesis/effects.hpp"
 #include "nemesis/episode_records.hpp"
 #include "nemesis/suite/walks/vocabulary.hpp"
 

@@ -2,13 +2,13 @@
 
 #include <faultline/formats.hpp>
 #include <faultline/live/local_cluster.hpp>
-#include <faultline/shrink_schedule.hpp>
 #include <faultline/systems/description.hpp>
 
 #include <fmt/format.h>
 
 #include "adapters/run/schedule_file.hpp"
 #include "nemesis/episode_records.hpp"
+#include "nemesis/shrink_schedule.hpp"
 
 namespace faultline::triage {
 namespace {

@@ -1,7 +1,6 @@
 #include "reproducer.hpp"
 
 #include <faultline/formats.hpp>
-#include <faultline/outcome.hpp>
 #include <faultline/properties.hpp>
 
 #include <fmt/format.h>
@@ -17,6 +16,7 @@
 #include "finding_file.hpp"
 #include "history/base/phrases.hpp"
 #include "history/stored_fields.hpp"
+#include "reports/outcome.hpp"
 
 namespace faultline::triage {
 namespace {

@@ -5,12 +5,12 @@
 #pragma once
 
 #include <faultline/account.hpp>
-#include <faultline/fault_timeline.hpp>
-#include <faultline/identity.hpp>
 
 #include <filesystem>
 
+#include "nemesis/fault_timeline.hpp"
 #include "recorded_options.hpp"
+#include "reports/identity.hpp"
 #include "rules/episode_shrinker.hpp"
 #include "rules/needed_steps.hpp"
 #include "rules/recurrence.hpp"

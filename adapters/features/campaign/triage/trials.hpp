@@ -4,9 +4,8 @@
 // a run has stopped at another finding, the later ones go to their end. One thread.
 #pragma once
 
-#include <faultline/outcome.hpp>
-
 #include "adapters/features/campaign/job_pool.hpp"
+#include "reports/outcome.hpp"
 #include "reproducer.hpp"
 
 namespace faultline::triage {

@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <faultline/fault_record.hpp>
 #include <faultline/text.hpp>
 
 #include "history/base/phrases.hpp"
+#include "history/fault_record.hpp"
 #include "history/stored_fields.hpp"
 #include "member_changes.hpp"
 #include "reports/run/member_notes.hpp"

@@ -5,7 +5,6 @@
 #include <csignal>
 
 #include <faultline/checker.hpp>
-#include <faultline/node_cause.hpp>
 #include <faultline/text.hpp>
 
 #include "adapters/live/local/spawn.hpp"
@@ -14,6 +13,7 @@
 #include "commands/identity.hpp"
 #include "commands/terminal_loan.hpp"
 #include "history/base/phrases.hpp"
+#include "history/node_cause.hpp"
 #include "quorum.hpp"
 
 namespace faultline::runner {

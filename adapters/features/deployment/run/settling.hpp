@@ -5,11 +5,10 @@
 #include <atomic>
 #include <mutex>
 
-#include <faultline/recovery.hpp>
-
 #include "adapters/platform/system.hpp"
 #include "deployment_config.hpp"
 #include "restarts.hpp"
+#include "workloads/recovery.hpp"
 
 namespace faultline::runner {
 

@@ -2,11 +2,11 @@
 // one by one, so their meanings are listed here, and the test readme.reference.* compares the lists with the readers.
 #include "schedules_page.hpp"
 
-#include <faultline/action.hpp>
 #include <faultline/grudge.hpp>
 #include <faultline/nemesis.hpp>
 
 #include "markdown.hpp"
+#include "nemesis/action.hpp"
 
 namespace faultline::cli {
 namespace {

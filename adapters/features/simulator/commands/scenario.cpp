@@ -1,7 +1,6 @@
 #include "scenario.hpp"
 
 #include <faultline/formats.hpp>
-#include <faultline/story.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -14,6 +13,7 @@
 #include "history/base/parse_number.hpp"
 #include "history/base/unknown_word.hpp"
 #include "history/stored_fields.hpp"
+#include "nemesis/story.hpp"
 
 namespace faultline::cli {
 

@@ -22,7 +22,7 @@
 #include <string>
 #include <vector>
 
-#include <faultline/story.hpp>
+#include "nemesis/story.hpp"
 
 namespace faultline::cli {
 

@@ -1,8 +1,6 @@
 #include "seeds.hpp"
 
-#include <faultline/effects.hpp>
 #include <faultline/rng.hpp>
-#include <faultline/tested.hpp>
 
 #include <fmt/format.h>
 
@@ -10,6 +8,8 @@
 #include <chrono>
 #include <thread>
 
+#include "checker/verdict_worth.hpp"
+#include "nemesis/effects.hpp"
 #include "scenario.hpp"
 
 namespace faultline::cli {

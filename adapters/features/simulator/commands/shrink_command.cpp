@@ -1,6 +1,6 @@
 // faultline shrink: from an invalid history to a few operations of it that prove it invalid, as a history of its own.
 //
-// The same shrinking by relaxation that explains every verdict (checker/faultline/explain.hpp), with the whole time limit
+// The same shrinking by relaxation that explains every verdict (checker/explain.hpp), with the whole time limit
 // to itself. A run directory stands for its history.jsonl and the model of its workload.
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

@@ -1,6 +1,5 @@
 // faultline shrink of a simulated failure: fewer decisions, clients, operations and nodes, simpler faults and times, as long as it
 // still fails in the same way; written as a scenario with its story.
-#include <faultline/shrink_schedule.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -13,6 +12,7 @@
 #include "adapters/options/units.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
+#include "nemesis/shrink_schedule.hpp"
 #include "sim_commands.hpp"
 #include "simulated.hpp"
 

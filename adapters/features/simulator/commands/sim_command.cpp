@@ -2,7 +2,6 @@
 //
 // Order of words: for each failure first the seed and one command that repeats it, then what it is. What is printed on stdout depends on the
 // seeds and options alone, not on the machine or the number of threads.
-#include <faultline/outcome.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -13,6 +12,7 @@
 #include "adapters/options/units.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "history/base/parse_number.hpp"
+#include "reports/outcome.hpp"
 #include "seeds.hpp"
 #include "sim_commands.hpp"
 #include "simulated.hpp"

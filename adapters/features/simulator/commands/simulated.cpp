@@ -1,9 +1,6 @@
 #include "simulated.hpp"
 
-#include <faultline/action.hpp>
-#include <faultline/effects.hpp>
 #include <faultline/formats.hpp>
-#include <faultline/outcome.hpp>
 
 #include <fmt/format.h>
 
@@ -14,6 +11,9 @@
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "history/stored_fields.hpp"
+#include "nemesis/action.hpp"
+#include "nemesis/effects.hpp"
+#include "reports/outcome.hpp"
 #include "reports/stored/verdict.hpp"
 
 namespace faultline::cli {

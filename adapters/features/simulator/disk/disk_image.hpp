@@ -8,7 +8,6 @@
 // Nothing of it takes time, and it knows no faults but the loss itself.
 #pragma once
 
-#include <faultline/action.hpp>
 #include <faultline/rng.hpp>
 
 #include "nemesis/power_loss.hpp"
@@ -21,6 +20,8 @@
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "nemesis/action.hpp"
 
 namespace faultline::sim {
 

@@ -4,12 +4,12 @@
 #include <algorithm>
 #include <array>
 
-#include <faultline/consistency.hpp>
-#include <faultline/episodes.hpp>
 #include <faultline/text.hpp>
 #include <faultline/workload.hpp>
 
+#include "checker/consistency.hpp"
 #include "history/base/phrases.hpp"
+#include "nemesis/episodes.hpp"
 #include "options.hpp"
 
 namespace faultline::sim {

@@ -3,8 +3,6 @@
 
 #include <faultline/assert.hpp>
 #include <faultline/checker.hpp>
-#include <faultline/effects.hpp>
-#include <faultline/run.hpp>
 #include <faultline/sim/sim_world.hpp>
 #include <faultline/verified.hpp>
 #include <faultline/workload.hpp>
@@ -14,7 +12,9 @@
 #include <algorithm>
 #include <array>
 
+#include "nemesis/effects.hpp"
 #include "options.hpp"
+#include "workloads/run.hpp"
 
 namespace faultline::sim {
 namespace {

@@ -1,14 +1,13 @@
 // One worker of a run: it routes each operation to a node, and turns the answer into a completion.
 #include <boost/asio/steady_timer.hpp>
 
-#include <faultline/recovery.hpp>
 #include <faultline/systems/target.hpp>
-
-#include <faultline/addressed.hpp>
 
 #include "clients.hpp"
 #include "relay.hpp"
+#include "workloads/addressed.hpp"
 #include "workloads/proposed.hpp"
+#include "workloads/recovery.hpp"
 
 namespace faultline::systems {
 

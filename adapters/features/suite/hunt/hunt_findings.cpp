@@ -1,5 +1,4 @@
 // What a hunt does with a finding: it announces it, chooses the run that shows it best, shrinks that, and bundles it.
-#include <faultline/outcome.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -10,6 +9,7 @@
 #include "history/stored_fields.hpp"
 #include "hunt_engine.hpp"
 #include "reports/finding_title.hpp"
+#include "reports/outcome.hpp"
 #include "run_facts.hpp"
 
 namespace faultline::campaign {

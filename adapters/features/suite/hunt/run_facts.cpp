@@ -1,11 +1,11 @@
 #include "run_facts.hpp"
 
-#include <faultline/fault_timeline.hpp>
 #include <faultline/formats.hpp>
-#include <faultline/outcome.hpp>
 
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/toml_text.hpp"
+#include "nemesis/fault_timeline.hpp"
+#include "reports/outcome.hpp"
 
 namespace faultline::campaign {
 

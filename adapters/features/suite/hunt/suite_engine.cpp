@@ -1,6 +1,5 @@
 #include "suite_engine.hpp"
 
-#include <faultline/outcome.hpp>
 #include <faultline/rng.hpp>
 
 #include <fmt/format.h>
@@ -9,6 +8,7 @@
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "hunt_directory.hpp"
+#include "reports/outcome.hpp"
 #include "reports/suite/suite_report.hpp"
 #include "reports/words.hpp"
 #include "run_facts.hpp"

@@ -1,6 +1,4 @@
 // The part of the Reader that the run calls: it follows the history, and reports.
-#include <faultline/client_names.hpp>
-#include <faultline/fault_record.hpp>
 #include <faultline/formats.hpp>
 #include <faultline/live/traffic.hpp>
 #include <faultline/text.hpp>
@@ -11,6 +9,8 @@
 
 #include "adapters/platform/spelling.hpp"
 #include "history/base/phrases.hpp"
+#include "history/client_names.hpp"
+#include "history/fault_record.hpp"
 #include "history/stored_fields.hpp"
 #include "reader.hpp"
 

@@ -5,8 +5,9 @@
 #pragma once
 
 #include <algorithm>
-#include <faultline/node_view.hpp>
 #include <map>
+
+#include "nemesis/node_view.hpp"
 
 namespace faultline::runner {
 

@@ -1,13 +1,13 @@
 #include "playing.hpp"
 
 #include <deque>
-#include <faultline/addressed.hpp>
 
 #include "adapters/features/suite/presets/episode_options.hpp"
 #include "adapters/live/gate/gate.hpp"
 #include "congestion.hpp"
 #include "message_reading.hpp"
 #include "nemesis/suite/player/player.hpp"
+#include "workloads/addressed.hpp"
 #include "workloads/padding.hpp"
 
 namespace faultline::runner {

@@ -1,11 +1,11 @@
 // Drives a composed::Player from the run loop of a live run.
 #pragma once
 
-#include <faultline/node_view.hpp>
 #include <faultline/world.hpp>
 
 #include "adapters/features/suite/messages/reader.hpp"
 #include "adapters/run/run_part.hpp"
+#include "nemesis/node_view.hpp"
 #include "workloads/service/service_watch.hpp"
 
 namespace faultline::runner {

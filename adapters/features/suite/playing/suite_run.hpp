@@ -2,9 +2,8 @@
 // nothing in a run that needs neither.
 #pragma once
 
-#include <faultline/recipe.hpp>
-
 #include "adapters/run/extension.hpp"
+#include "nemesis/recipe.hpp"
 
 namespace faultline::runner {
 

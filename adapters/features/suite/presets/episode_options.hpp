@@ -1,9 +1,8 @@
 // What the sampler of a preset's schedule needs to know of a run.
 #pragma once
 
-#include <faultline/episodes.hpp>
-
 #include "adapters/run/sampling.hpp"
+#include "nemesis/episodes.hpp"
 
 namespace faultline::runner {
 

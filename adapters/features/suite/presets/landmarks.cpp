@@ -1,7 +1,5 @@
 #include "landmarks.hpp"
 
-#include <faultline/episodes.hpp>
-#include <faultline/fault_timeline.hpp>
 #include <faultline/finding.hpp>
 
 #include <fmt/format.h>
@@ -9,6 +7,8 @@
 #include "adapters/features/suite/playing/run_experience.hpp"
 #include "adapters/run/schedule_file.hpp"
 #include "history/base/phrases.hpp"
+#include "nemesis/episodes.hpp"
+#include "nemesis/fault_timeline.hpp"
 
 namespace faultline::runner {
 namespace {

@@ -11,9 +11,10 @@
 #include <utility>
 #include <vector>
 
-#include <faultline/action.hpp>
 #include <faultline/fault.hpp>
 #include <faultline/time.hpp>
+
+#include "nemesis/action.hpp"
 
 namespace faultline::live {
 

@@ -3,7 +3,6 @@
 #include "reports/campaign/campaign_page.hpp"
 
 #include <fmt/format.h>
-#include <faultline/campaign_report.hpp>
 
 #include <gtest/gtest.h>
 
@@ -13,6 +12,8 @@
 
 #include <chrono>
 #include <fstream>
+
+#include "reports/campaign_report.hpp"
 
 namespace faultline::serve {
 namespace {

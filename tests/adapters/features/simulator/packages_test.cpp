@@ -1,11 +1,11 @@
 // Whatever the packages of the nemesis draw the world can do, and it bites.
 #include <gtest/gtest.h>
 
-#include <faultline/effects.hpp>
 #include <faultline/swarm.hpp>
 
 #include <map>
 
+#include "nemesis/effects.hpp"
 #include "toy.hpp"
 
 namespace faultline::sim {

@@ -10,12 +10,12 @@
 #include <faultline/checker.hpp>
 #include <faultline/etcd/target.hpp>
 #include <faultline/live/live_world.hpp>
-#include <faultline/run.hpp>
 #include <faultline/workload.hpp>
 
 #include "adapters/raft/control/row.hpp"
 #include "tests/support/generators.hpp"
 #include "tests/support/paths.hpp"
+#include "workloads/run.hpp"
 
 namespace faultline::raft {
 namespace {

@@ -1,7 +1,6 @@
 // faultline replay: the same again. A simulated run step by step, which its hash proves; a live run's schedule live, where the system may
 // answer otherwise; and either one's schedule in the other world, where that world has all of its faults.
 #include <faultline/formats.hpp>
-#include <faultline/outcome.hpp>
 #include <faultline/schedule.hpp>
 
 #include <fmt/format.h>
@@ -23,6 +22,7 @@
 #include "adapters/platform/spelling.hpp"
 #include "adapters/run/schedule_file.hpp"
 #include "exact_replay.hpp"
+#include "reports/outcome.hpp"
 
 namespace faultline::cli {
 

@@ -1,7 +1,6 @@
 #include "confirm.hpp"
 
 #include <faultline/formats.hpp>
-#include <faultline/outcome.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -15,6 +14,7 @@
 #include "adapters/options/units.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "conversion.hpp"
+#include "reports/outcome.hpp"
 #include "reports/words.hpp"
 #include "tested_system.hpp"
 

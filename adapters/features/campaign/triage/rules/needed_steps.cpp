@@ -1,14 +1,14 @@
 #include "needed_steps.hpp"
 
-#include <faultline/effects.hpp>
-#include <faultline/story.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "history/stored_fields.hpp"
+#include "nemesis/effects.hpp"
 #include "nemesis/episode_records.hpp"
+#include "nemesis/story.hpp"
 #include "nemesis/unknown_request.hpp"
 
 namespace faultline::triage {

@@ -3,12 +3,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <faultline/action.hpp>
-#include <faultline/story.hpp>
-
 #include "adapters/features/deployment/run/commands/shell.hpp"
 #include "fault_rounds.hpp"
 #include "history/base/phrases.hpp"
+#include "nemesis/action.hpp"
+#include "nemesis/story.hpp"
 
 namespace faultline::runner {
 namespace {

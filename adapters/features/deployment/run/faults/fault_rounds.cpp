@@ -3,8 +3,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <faultline/action.hpp>
 #include <faultline/nemesis.hpp>
+
+#include "nemesis/action.hpp"
 
 namespace faultline::runner {
 namespace {

@@ -2,9 +2,8 @@
 
 #include <fmt/format.h>
 
-#include <faultline/story.hpp>
-
 #include "history/base/phrases.hpp"
+#include "nemesis/story.hpp"
 #include "workloads/service/service_watch.hpp"
 
 namespace faultline::runner {

@@ -31,11 +31,12 @@
 #include <string_view>
 #include <variant>
 
-#include <faultline/action.hpp>
-#include <faultline/node_view.hpp>
 #include <faultline/result.hpp>
 #include <faultline/rng.hpp>
 #include <faultline/time.hpp>
+
+#include "nemesis/action.hpp"
+#include "nemesis/node_view.hpp"
 
 namespace faultline::live {
 

@@ -1,9 +1,10 @@
 #include "adapters/features/deployment/run/faults/fault_rounds.hpp"
 
-#include <faultline/action.hpp>
 #include <faultline/formats.hpp>
 
 #include <gtest/gtest.h>
+
+#include "nemesis/action.hpp"
 
 namespace faultline::runner {
 namespace {

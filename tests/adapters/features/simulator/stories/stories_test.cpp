@@ -2,12 +2,12 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include <faultline/causes.hpp>
 #include <faultline/checker.hpp>
-#include <faultline/explain.hpp>
 #include <faultline/report.hpp>
 
+#include "checker/explain.hpp"
 #include "primary_backup.hpp"
+#include "reports/causes.hpp"
 #include "reports/run/faults.hpp"
 #include "reports/story.hpp"
 

@@ -5,10 +5,10 @@
 #include <gtest/gtest.h>
 
 #include <faultline/formats.hpp>
-#include <faultline/outcome.hpp>
 #include <faultline/raft_invariants.hpp>
 
 #include "reports/causes/broken_rules.hpp"
+#include "reports/outcome.hpp"
 
 namespace faultline::wire {
 namespace {

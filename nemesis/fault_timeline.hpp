@@ -5,9 +5,10 @@
 // roles that the victims had, and can be performed many times in one run. Pure.
 #pragma once
 
-#include <faultline/fault_record.hpp>
 #include <faultline/schedule.hpp>
 #include <faultline/system_event.hpp>
+
+#include "history/fault_record.hpp"
 
 namespace faultline {
 

@@ -2,8 +2,9 @@
 // flight, each with a process of its own. Only a live world performs them. Pure.
 #pragma once
 
-#include <faultline/client_names.hpp>
 #include <faultline/event.hpp>
+
+#include "history/client_names.hpp"
 
 namespace faultline {
 

@@ -1,8 +1,9 @@
 // The fault `load`, as far as it holds the clients back. A world sends its bursts. Pure.
 #pragma once
 
-#include <faultline/action.hpp>
 #include <faultline/generator.hpp>
+
+#include "nemesis/action.hpp"
 
 namespace faultline {
 

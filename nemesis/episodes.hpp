@@ -8,8 +8,9 @@
 #pragma once
 
 #include <faultline/nemesis.hpp>
-#include <faultline/recipe.hpp>
 #include <faultline/schedule.hpp>
+
+#include "nemesis/recipe.hpp"
 
 namespace faultline {
 

@@ -2,13 +2,14 @@
 // the verdict: a run whose faults all missed proves nothing.
 #pragma once
 
-#include <faultline/fault_record.hpp>
 #include <faultline/history.hpp>
 
 #include <map>
 #include <span>
 #include <string>
 #include <vector>
+
+#include "history/fault_record.hpp"
 
 namespace faultline {
 

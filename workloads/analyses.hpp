@@ -2,9 +2,10 @@
 #pragma once
 
 #include <faultline/analysis.hpp>
-#include <faultline/durability.hpp>
 #include <faultline/workload.hpp>
 #include <map>
+
+#include "checker/durability.hpp"
 
 namespace faultline {
 

@@ -11,7 +11,6 @@
 
 #include <faultline/generator.hpp>
 #include <faultline/history.hpp>
-#include <faultline/recovery.hpp>
 #include <faultline/result.hpp>
 #include <faultline/world.hpp>
 
@@ -19,6 +18,8 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+
+#include "workloads/recovery.hpp"
 
 namespace faultline {
 
