@@ -83,6 +83,15 @@ done
 expect "$("$scratch/faultline" check 2>"$scratch/log")" "one check"
 expect "$(cat "$scratch/log")" ""
 
+# The program that checks has no feature, so a change to one rebuilds only the others.
+mkdir "$scratch/adapters/features"
+expect "$("$scratch/faultline" check 2>/dev/null)" "one check"
+sleep 1.1
+touch "$scratch/adapters/features/changed.cpp"
+expect "$("$scratch/faultline" check 2>&1)" "one check"
+expect "$("$scratch/faultline" sim 2>"$scratch/log")" "one sim"
+grep -q building "$scratch/log"
+
 # Fresh: well below 50 ms a call. Half the calls may be disturbed by whatever else the machine does.
 costs=()
 for _ in 1 2 3 4 5 6 7 8 9; do
