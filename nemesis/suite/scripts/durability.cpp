@@ -54,7 +54,6 @@ void synced_truncation(Scenario& t) {
 // The victim appends behind whatever its recovery has left, and then has to speak for that write. It does so as the leader,
 // because some followers write their whole log anew for each append.
 void rely_on_recovered_log(Scenario& t, const Node& victim, const Node& helper) {
-  t.elect(victim, {helper});
   t.carry_on({victim, helper});
   t.silence();
   t.restart(victim);
@@ -72,13 +71,18 @@ void torn_write(Scenario& t) {
     const Node victim = t.has("leader") ? leader : follower;
     t.await_catch_up(follower, leader);
     // The third node gets none of the writes, so the victim can win its vote.
-    t.talk({leader, victim});
+    t.talk(t.has("leader") ? Group{leader} : Group{leader, victim});
     t.cut_power_during_writes(victim, leader, disk);
     t.silence();
     t.lose_held();
     t.hang_up();
     t.start_after_tear(victim);
-    if (!tears) return rely_on_recovered_log(t, victim, third);
+    if (!tears) {
+      t.elect(victim, {third});
+      return rely_on_recovered_log(t, victim, third);
+    }
+    // If the victim loses, its leader may repair the torn file, so the story needs another tear.
+    t.if_seen(Fact::write_torn, [&] { t.elect(victim, {third}, Fact::write_torn); });
     t.if_seen(Fact::write_torn, [&] { rely_on_recovered_log(t, victim, third); });
   };
   if (!tears) return lose_power("lose_unsynced");

@@ -116,15 +116,19 @@ Node Scenario::elect(const Group& group) {
   return winner;
 }
 
-void Scenario::elect(const Node& candidate, const Group& voters) {
+void Scenario::elect(const Node& candidate, const Group& voters, std::optional<Fact> wasted) {
   needs_.basics.insert(Basic::failover);
   add([=](Stage& stage) {
     Nodes group = names_of(voters);
     group.push_back(*candidate);
     const auto election = hold_election(stage, group, *candidate);
     stage.then([=, &stage] {
-      if (election->winner != *candidate) return stage.miss(election->winner + " won instead of " + *candidate);
-      stop_winner(stage, candidate, group, *election);
+      if (election->winner == *candidate) return stop_winner(stage, candidate, group, *election);
+      const std::string upset = election->winner + " won instead of " + *candidate;
+      if (!wasted) return stage.miss(upset);
+      stage.tell(upset + ".");
+      stage.state().facts.at(*wasted) = false;
+      stage.state().obstacles[*wasted] = upset;
     });
   });
 }

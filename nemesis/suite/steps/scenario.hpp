@@ -189,8 +189,8 @@ class Scenario {
   // --- elections.cpp and votes.cpp ---
   // Only the group talks. Returns its new leader, whose first messages are held.
   Node elect(const Group& group);
-  // The same, if the candidate wins.
-  void elect(const Node& candidate, const Group& voters);
+  // The same, if the candidate wins. Otherwise the story is missed, or `wasted` counts as not seen and the story goes on.
+  void elect(const Node& candidate, const Group& voters, std::optional<Fact> wasted = {});
   // The variant is not reached if any node has won a later term since this one was elected.
   void expect_no_successor(const Node& leader);
   // The links stay as they are. Returns the group's new leader.
