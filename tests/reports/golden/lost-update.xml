@@ -9,7 +9,7 @@
 2 client 1 cas 10→11 : 11
 ✗ client 2 cas 10→12 : cas by process 2 (line 3) expected 10, but the register holds 11 (line 4)
 These states follow from the operations of the counterexample alone. The system may never have been in them.
-faultline check &apos;two sessions.jsonl&apos; --model cas-register --failed-cas observe
+faultline check &#39;two sessions.jsonl&#39; --model cas-register --failed-cas observe
 </failure>
     </testcase>
   </testsuite>

@@ -1,6 +1,8 @@
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <faultline/formats.hpp>
+#include <fstream>
 
 #include "adapters/description/pattern.hpp"
 #include "adapters/features/stores/clients/protocol.hpp"
@@ -46,10 +48,15 @@ TEST(Description, ListsFilesForABundleWithOrWithoutTemplates) {
 }
 
 TEST(Description, IsReadAsWindowsSavesIt) {
-  EXPECT_EQ(problems_of("\xEF\xBB\xBF[client]\r\nrun = ['a']\r\n"), "");
   std::string wide = "\xFF\xFE";
   for (const char c : std::string("client.run = ['a']\r\n")) wide += {c, '\0'};
-  EXPECT_EQ(problems_of(wide), "");
+  const std::filesystem::path file = testing::TempDir() + "windows-" + std::to_string(::getpid()) + ".toml";
+  for (const std::string& saved : {std::string("\xEF\xBB\xBF[client]\r\nrun = ['a']\r\n"), wide}) {
+    std::ofstream(file, std::ios::binary) << saved;
+    const auto read = read_description(file);
+    EXPECT_EQ(read ? "" : read.error().message, "");
+  }
+  std::filesystem::remove(file);
 }
 
 TEST(Pattern, OtherBracesAreTextAndValuesAreNotLookedAtAgain) {
