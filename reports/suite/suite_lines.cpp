@@ -116,7 +116,12 @@ MarkedLine test_line(const SuiteReport& report, const SuiteTest& test) {
   // Only minor variants were asked for, so the line must not state the rule.
   if (const SuiteVariant& variant = test.leading_variant(); variant.is_minor && variant.state == SuiteState::passed)
     return {"✓", fmt::format("{}:{} {}", test.name, variant.name, passed_in_corner)};
-  if (problem == nullptr) return {words_of(test.state()).glyph, fmt::format("{} ({})", test.title, test.name)};
+  if (problem == nullptr) {
+    // The other variants, which were not asked for, may break the rule.
+    const bool is_one_variant = report.are_tests_named && test.variants.size() == 1;
+    const std::string variant = is_one_variant ? ":" + test.variants.front().name : "";
+    return {words_of(test.state()).glyph, fmt::format("{} ({}{})", test.title, test.name, variant)};
+  }
   if (problem->id != test.name)
     return {problem->is_known ? "–" : "✗", fmt::format("{} ({} fails too)", report.title_of(*problem), test.name)};
   if (problem->is_known) return {"–", "Known: " + title_and_test(report, *problem)};

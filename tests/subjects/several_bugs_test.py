@@ -41,6 +41,11 @@ class SeveralBugs(Rows):
         self.assertIn('Look at whether recovery cuts a torn tail', self.text)
         self.suite('none', '--test torn-write:leader --set snapshot-every=1000 --budget 90s', 0)
 
+    def test_a_missing_sync_is_not_laid_to_the_recovery_from_a_torn_write(self):
+        result = self.suite('no-sync', '--test power-loss:plain,torn-write:leader --set snapshot-every=1000', 1)
+        self.assertEqual([problem['id'] for problem in result['problems']], ['power-loss'])
+        self.assertEqual(self.states['torn-write'], 'blocked')
+
     def test_the_kill_during_a_compaction_needs_no_action(self):
         options = '--test crash-point:compaction --set snapshot-every=20'
         self.suite('compacts-first', options, 1)

@@ -92,7 +92,10 @@ Result<Given> read_flags(int argc, char** argv) {
     int index = 0;
     const int found = ::getopt_long(argc, argv, "+:h", options.data(), &index);
     if (found == 'h') return Given{{"help", "on"}};
-    if (found == ':') return bad_usage(fmt::format("{} needs a value", word));
+    // getopt_long takes the next word for the value, even if that is a flag.
+    const bool has_flag_as_value =
+        found == 0 && typed == word && optarg != nullptr && std::string_view(optarg).starts_with("--");
+    if (found == ':' || has_flag_as_value) return bad_usage(fmt::format("{} needs a value", word));
     const Flag& flag = flags[index];
     // getopt_long accepts abbreviations, which a new flag could make ambiguous.
     if (found != 0 || typed.substr(2) != flag.name) return bad_usage(fmt::format("unknown argument '{}'", word));

@@ -26,7 +26,8 @@ inline constexpr const char* no_snapshot =
     "the leader's status and files showed no snapshot; lower its threshold, and add `snapshot` to the status";
 
 inline constexpr const char* no_writes_for_snapshot =
-    " did not commit the writes for a snapshot; if it takes none, add `snapshots = false` to the description";
+    " did not commit the writes for a snapshot in time; lower its threshold, or if it takes no snapshots, add "
+    "`snapshots = false` to the description";
 
 // What a variant needs of a system, beside the role and the term of each node.
 struct Needs {

@@ -116,6 +116,8 @@ void Scenario::start_after_tear(const Node& node) {
     const bool is_torn =
         absence != stage.state().absences.end() && has_counted(stage.nemesis().report(absence->second), "torn_files");
     const std::uint64_t before = torn_files_read();
+    // What a loss does without tearing a file is a matter of syncs, and says nothing about recovery.
+    stage.note(composed::test_phase_note(is_torn ? composed::TestPhase::decisive : composed::TestPhase::preparation));
     take(starting, stage);
     if (!is_torn) return;
     stage.await([=] { return torn_files_read() > before; }, stage.elections(0.1),

@@ -71,5 +71,12 @@ TEST(SeveralBugs, LocalReadsFailEachTestOfReadsThatGetsAStaleOneWithOneProblem) 
   EXPECT_EQ(fake.test("figure-8").state(), SuiteState::passed);
 }
 
+TEST(SeveralBugs, TheTickOfOneNamedVariantDoesNotSpeakForTheOthers) {
+  FakeSuite fake{.names = {"lone-write:plain", "figure-8"}};
+  EXPECT_EQ(fake.play(fakes::correct), 0);
+  EXPECT_TRUE(fake.prints("(lone-write:plain)"));
+  EXPECT_TRUE(fake.prints("(figure-8)"));
+}
+
 }  // namespace
 }  // namespace faultline::campaign

@@ -168,6 +168,7 @@ class Options(unittest.TestCase):
                            (('--heart', '10ms'), "unknown argument '--heart'"),
                            (('stray',), "unknown argument 'stray'"),
                            (('--token',), '--token needs a value'),
+                           (('--token', '--join'), '--token needs a value'),
                            (('--max-clock-drift=nan',), 'from 0 to 0.999'),
                            (('--snapshot-entries', '-1'), 'must be a number'),
                            (('--election-timeout', 'soon'), '--election-timeout')):
