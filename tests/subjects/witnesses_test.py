@@ -165,8 +165,7 @@ class Witnesses(Rows):
     def test_each_of_several_mistakes_is_one_problem(self):
         mistakes = {'also': 'local-reads+no-sync+late-vote+old-term-commit', 'batch': '2'}
         result = self.suite(self.built('handraft'), mistakes, '--without membership,actions', 1)
-        failed = [test['name'] for test in result['tests'] if test['state'] == 'failed']
-        self.assertEqual(failed, ['current-reads', 'power-loss', 'late-vote', 'figure-8'])
+        self.assertCountEqual([problem['id'] for problem in result['problems']], ['current-reads', 'power-loss', 'late-vote', 'figure-8'])
 
     def test_a_stuck_majority_fails_without_a_stated_limit(self):
         system = self.edited(('^fails-over-within.*', ''), (r'^\[client.http\]', '[client]\nwrites = "leader"\n[client.http]'))

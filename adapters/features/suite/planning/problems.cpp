@@ -17,6 +17,12 @@ bool may_explain(const FoundProblem& problem, const Incident& incident) {
   return !problem.violation || std::ranges::any_of(incident.all_findings, is_of_problem);
 }
 
+// Both tests have a variant for one mistake. The messages may show it only in the simpler story.
+bool shares_variant(const FoundProblem& problem, const suite::Test& test, const SuiteCase& one) {
+  return problem.test->name == test.special_case_of && one.variant != "plain" &&
+         one.variant == problem.shown_by->variant && problem.harms.contains(*one.main_incident().harm);
+}
+
 bool is_of_final_restart(const Incident& incident) {
   return incident.circumstance == Incident::Circumstance::restart ||
          incident.circumstance == Incident::Circumstance::power_loss;
@@ -46,8 +52,10 @@ bool shares_lag_with_snapshots(const SuiteCase& one, const SuiteCases& cases) {
   if (one.blame == Blame::cleared || test.proves == suite::Basic::snapshots || test.has_telling_control) return false;
   const Incident& incident = one.main_incident();
   return incident.harm == suite::Harm::lag && std::ranges::any_of(cases, [&](const SuiteCase& other) {
-           return other.blame == Blame::own && suite::find_test(other.test).value()->proves == suite::Basic::snapshots &&
-                  other.main_incident().finding == incident.finding && (incident.is_known || !other.main_incident().is_known);
+           return other.blame == Blame::own &&
+                  suite::find_test(other.test).value()->proves == suite::Basic::snapshots &&
+                  other.main_incident().finding == incident.finding &&
+                  (incident.is_known || !other.main_incident().is_known);
          });
 }
 
@@ -205,7 +213,8 @@ const FoundProblem* Problems::failed_premise(const suite::Test& test, const Suit
         earlier.is_fundamental ||
         (relies_on(test, {.test = std::string(earlier.test->name), .variant = earlier.shown_by->variant}) &&
          !is_avoided);
-    if (is_same || (is_premise && may_explain(earlier, incident))) return &earlier;
+    if (is_same || shares_variant(earlier, test, one) || (is_premise && may_explain(earlier, incident)))
+      return &earlier;
   }
   return nullptr;
 }

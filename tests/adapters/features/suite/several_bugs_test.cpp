@@ -43,6 +43,29 @@ TEST(SeveralBugs, AMissingSyncATornRecordAndAKillBetweenFileCallsAreThreeProblem
   EXPECT_EQ(problem_ids(cases), std::set<std::string>{"restart"});
 }
 
+TEST(SeveralBugs, ARepeatedValueIsOneProblemAlthoughOnlyOneStoryBreaksTheRule) {
+  SuiteCases cases = enumerate_cases(choose_variants({}).value(), {});
+  const auto case_of = [&cases](std::string_view test, std::string_view variant) -> SuiteCase& {
+    return *std::ranges::find_if(cases,
+                                 [&](const SuiteCase& one) { return one.test == test && one.variant == variant; });
+  };
+  const auto lose_write = [&case_of](std::string_view variant) {
+    SuiteCase& one = case_of("replaced-write", variant);
+    one.incidents.push_back({.finding = "lost", .harm = suite::Harm::wrong_data, .was_alone = true});
+    one.blame = Blame::own;
+  };
+  const RuleViolation violation{.rule = "answer-after-commit"};
+  case_of("lone-write", "same-value")
+      .rule_sightings.push_back({.violation = std::make_shared<const RuleViolation>(violation),
+                                 .incident = {.finding = signature_of(violation)},
+                                 .is_after_decisive_step = true});
+  lose_write("same-value");
+  EXPECT_EQ(problem_ids(cases), std::set<std::string>{"lone-write"});
+  EXPECT_EQ(state_of("replaced-write", cases), SuiteState::failed);
+  lose_write("reelected");
+  EXPECT_EQ(problem_ids(cases), (std::set<std::string>{"lone-write", "replaced-write"}));
+}
+
 TEST(SeveralBugs, AFollowerThatStaysBehindInAnyStoryIsLaidToTheSnapshots) {
   FakeSuite fake{.detector = "diverged", .signature = std::string(lag_signature)};
   const auto system = [](const ComposedEpisode& episode) {
