@@ -61,8 +61,8 @@ TEST(Simulation, TheRaftHoldsAndConvergesUnderAllFaults) {
 }
 
 TEST(Simulation, WithoutFaultsEverythingIsServed) {
-  for (const char* workload : {"register", "cas-register", "kv-append"}) {
-    const SimResult result = run_simulation({.seed = 5, .workload = workload, .nemesis = std::vector<std::string>()});
+  for (const char* name : {"register", "cas-register", "kv-append"}) {
+    const SimResult result = run_simulation({.seed = 5, .workload = name, .nemesis = std::vector<std::string>()});
     ASSERT_FALSE(result.failure) << told(result);
     EXPECT_FALSE(result.failed()) << told(result);
     EXPECT_EQ(result.verdict.kind, VerdictKind::valid);
