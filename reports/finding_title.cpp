@@ -206,7 +206,6 @@ std::string finding_title(const CampaignFinding& finding) {
          (finding.follows_skew ? ", after a clock skew" : "");
 }
 
-
 std::string finding_detail(std::string_view finding_class, std::string_view cause) {
   constexpr auto with_free_causes = std::to_array<std::string_view>(
       {"crashed", "no-restart", "logged", "stalled", "asserted", "revision", "diverged", "lag", broken_property_class});

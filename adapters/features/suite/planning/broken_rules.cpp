@@ -15,7 +15,8 @@ TestNames tests_of_storage(RaftRule rule, Interruption interruption) {
   if (rule == RaftRule::one_vote) return {"forgotten-vote"};
   if (interruption == Interruption::disk_error) return {"failed-write", "unwritten-change", "forgotten-vote"};
   if (rule == RaftRule::up_to_date_vote && interruption == Interruption::restart)
-    return {"restart", "shorter-log", "older-log", "synced-compaction", "synced-truncation", "late-snapshot", "torn-write", "crash-point"};
+    return {"restart",           "shorter-log",   "older-log",  "synced-compaction",
+            "synced-truncation", "late-snapshot", "torn-write", "crash-point"};
   TestNames tests{"synced-write", "synced-compaction", "synced-truncation", "torn-write", "crash-point"};
   if (rule == RaftRule::term_stays || rule == RaftRule::old_term_refused) tests = {"forgotten-vote", "old-leader"};
   if (rule == RaftRule::entries_stay && interruption == Interruption::restart) tests.emplace_back("late-snapshot");
@@ -189,7 +190,8 @@ std::vector<BrokenRule> broken_rules_in(const SuiteCases& cases) {
   // was stopped in the middle of a change to its files.
   for (const RaftRuleInfo& info : raft_rules()) {
     const Key restarts(info.rule, Interruption::restart);
-    const bool is_special = groups.contains(restarts) && std::ranges::all_of(groups.at(restarts), follows_unfinished_change);
+    const bool is_special =
+        groups.contains(restarts) && std::ranges::all_of(groups.at(restarts), follows_unfinished_change);
     for (const Interruption worse : {Interruption::power_loss, Interruption::disk_error}) {
       if (!is_special) merge({info.rule, worse}, restarts);
     }
@@ -207,7 +209,8 @@ std::vector<BrokenRule> broken_rules_in(const SuiteCases& cases) {
     merge(votes, {RaftRule::entries_stay, Interruption::nothing});
   std::vector<BrokenRule> rules;
   for (const auto& [key, group] : groups) {
-    for (const std::vector<Sighted>& mistake : mistakes_in(group)) rules.push_back(with_failing_test(broken_rule_of(mistake), cases));
+    for (const std::vector<Sighted>& mistake : mistakes_in(group))
+      rules.push_back(with_failing_test(broken_rule_of(mistake), cases));
   }
   return rules;
 }
