@@ -277,7 +277,10 @@ void Problems::add_broken_rule(const BrokenRule& rule, const suite::Test* test, 
   problem.findings.insert(rule.findings.begin(), rule.findings.end());
   if (test != nullptr) problem.harms.insert(test->harms.begin(), test->harms.end());
   for (const SuiteCase& one : cases) {
-    if (rule.tests.contains(one.test) && one.passes > 0) block(one, problem);
+    // The damage may come from this story's own restart, so a later play without harm earns it no tick.
+    const bool is_in_doubt =
+        &one == rule.shown_by && rule.follows_restart && one.needs.basics.contains(suite::Basic::restart);
+    if ((rule.tests.contains(one.test) || is_in_doubt) && one.passes > 0) block(one, problem);
     if (!rule.damages_every_cluster || suite::is_basic(one.test) || !one.lack.empty() || incident.is_known) continue;
     block_for_good(one, problem);
   }

@@ -66,6 +66,15 @@ TEST(SeveralBugs, ARepeatedValueIsOneProblemAlthoughOnlyOneStoryBreaksTheRule) {
   EXPECT_EQ(problem_ids(cases), (std::set<std::string>{"lone-write", "replaced-write"}));
 }
 
+TEST(SeveralBugs, AKillBetweenFileCallsGetsNoTickIfOneOfItsPlaysLostAnEntry) {
+  SuiteCases cases = enumerate_cases(choose_variants({}).value(), {});
+  for (SuiteCase& one : cases) one.passes = 1;
+  EXPECT_EQ(state_of("crash-point", cases), SuiteState::passed);
+  add_lost_entry(cases, "crash-point", RuleViolation::Interruption::nothing);
+  std::ranges::find(cases, "crash-point", &SuiteCase::test)->rule_sightings.back().follows_restart = true;
+  EXPECT_EQ(state_of("crash-point", cases), SuiteState::blocked);
+}
+
 TEST(SeveralBugs, AFollowerThatStaysBehindInAnyStoryIsLaidToTheSnapshots) {
   FakeSuite fake{.detector = "diverged", .signature = std::string(lag_signature)};
   const auto system = [](const ComposedEpisode& episode) {
