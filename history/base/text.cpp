@@ -36,6 +36,8 @@ bool is_bidi_control(std::uint32_t code) {
          (code >= 0x2066 && code <= 0x2069);
 }
 
+bool is_forbidden_in_xml(std::uint32_t code) { return code == 0xfffe || code == 0xffff; }
+
 template <class... Arguments>
 std::string printed(const char* format, Arguments... arguments) {
   std::array<char, 32> buffer{};
@@ -65,7 +67,7 @@ std::string escape_controls(std::string_view bytes, char quote) {
       out += "\\t";
     } else if (c.code < 0x20 || (c.code >= 0x7f && c.code < 0xa0)) {
       out += printed("\\x%02x", static_cast<unsigned>(c.code));
-    } else if (is_bidi_control(c.code) || c.code == 0x2028 || c.code == 0x2029) {
+    } else if (is_bidi_control(c.code) || c.code == 0x2028 || c.code == 0x2029 || is_forbidden_in_xml(c.code)) {
       out += printed("‹U+%04X›", static_cast<unsigned>(c.code));
     } else if (c.code == '\\' || (quote != 0 && c.code == static_cast<unsigned char>(quote))) {
       out += '\\';

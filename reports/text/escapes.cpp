@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "history/base/phrases.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {
@@ -60,8 +59,7 @@ std::string xml(std::string_view text) {
       default: out += c;
     }
   }
-  // Two code points that are well-formed UTF-8 and yet no XML 1.0 characters.
-  return replace_each(replace_each(std::move(out), "\xef\xbf\xbe", "‹U+FFFE›"), "\xef\xbf\xbf", "‹U+FFFF›");
+  return out;
 }
 
 std::string workflow_text(std::string_view text, bool is_property) {
