@@ -74,7 +74,8 @@ std::string lines_for_markdown(const std::vector<MarkedLine>& lines) {
 
 std::string numbered_block(std::size_t number, const MarkedLine& title, const std::vector<std::string>& lines,
                            const TerminalStyle& style) {
-  std::string text = fmt::format("{} {} {}\n", number, painted_mark(title.glyph, style), title.text);
+  std::string text = fmt::format("{} {} {}\n", number == 0 ? " " : std::to_string(number),
+                                 painted_mark(title.glyph, style), title.text);
   for (const std::string& line : lines) {
     if (!line.empty()) text += "    " + line + "\n";
   }

@@ -30,7 +30,7 @@ std::string painted_mark(std::string_view glyph, const TerminalStyle& style);
 // As many of the lines as fit into the rows, and then one that counts the rest. A verbose style gets all.
 std::string lines_within(const std::vector<MarkedLine>& lines, std::size_t rows, const TerminalStyle& style);
 std::string lines_for_markdown(const std::vector<MarkedLine>& lines);
-// "1 ✗ TITLE", with the lines indented below it.
+// "1 ✗ TITLE", with the lines indented below it. The number 0 is left out.
 std::string numbered_block(std::size_t number, const MarkedLine& title, const std::vector<std::string>& lines,
                            const TerminalStyle& style);
 // The parts that are not empty, with an empty line between them, in the style's character set.

@@ -133,7 +133,9 @@ std::vector<std::string> explanation_lines(const SuiteReport& report, const Suit
   const RaftRuleInfo* rule = problem.violation ? find_raft_rule(problem.violation->rule) : nullptr;
   if (rule != nullptr) {
     if (!problem.consequences.empty()) lines.push_back("What followed: " + spoken(problem.consequences.front()));
-    lines.push_back(rule_line(rule->title, rule->source, where_to_look(*problem.violation)));
+    lines.push_back(problem.has_advice_of_test
+                        ? report.advice_for(problem)
+                        : rule_line(rule->title, rule->source, where_to_look(*problem.violation)));
     if (problem.violation->is_guess) lines.emplace_back(guessed_fields_caveat);
   } else {
     lines.push_back(report.advice_for(problem));

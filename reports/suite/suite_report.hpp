@@ -64,6 +64,7 @@ struct SuiteProblem {
   std::shared_ptr<const RuleViolation> violation = {};  // if the messages show the cause
   bool is_being_examined = false;                       // Further runs will tell which test it fails.
   std::vector<std::string> consequences = {};           // of that violation, with the harm that it explains
+  bool has_advice_of_test = false;                      // The rule was broken by damage that its test had done.
 
   // "Alone, it recurred in 1 of 2 runs. It did not come without the step that tests the rule."; it may be empty.
   [[nodiscard]] std::string recurrence() const;

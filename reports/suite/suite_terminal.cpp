@@ -89,6 +89,7 @@ struct FindingBlock {
   std::vector<std::string> lines = {};
   std::string command = {};
   std::vector<std::string> details = {};
+  bool is_counted = true;  // among the findings of the last line
 };
 
 std::vector<FindingBlock> finding_blocks(const SuiteReport& report, bool is_verbose) {
@@ -102,11 +103,13 @@ std::vector<FindingBlock> finding_blocks(const SuiteReport& report, bool is_verb
     if (is_verbose) block.details = detail_lines(report, problem);
   }
   if (report.new_problems() > 0 && !is_verbose) return blocks;
-  const std::string opening = report.new_problems() > 0 ? "Also seen: " : "";
+  const bool are_counted = report.new_problems() == 0;
   for (const CampaignFinding* finding : report.further_findings()) {
-    blocks.push_back({.title = {"✗", opening + distinct_title(*finding)},
-                      .lines = {spoken(finding->sentence)},
-                      .command = harmless(finding->repro)});
+    blocks.push_back(
+        {.title = {"✗", (are_counted ? "" : "Also seen, perhaps as a consequence: ") + distinct_title(*finding)},
+         .lines = {spoken(finding->sentence)},
+         .command = harmless(finding->repro),
+         .is_counted = are_counted});
   }
   return blocks;
 }
@@ -117,7 +120,7 @@ std::string finding_rows(const SuiteReport& report, const TerminalStyle& style) 
   for (FindingBlock& block : finding_blocks(report, style.verbose)) {
     block.lines.push_back(block.command);
     block.lines.insert(block.lines.end(), block.details.begin(), block.details.end());
-    text += numbered_block(++number, block.title, block.lines, style);
+    text += numbered_block(block.is_counted ? ++number : 0, block.title, block.lines, style);
   }
   const std::string others = style.verbose ? "" : also_seen(report);
   return others.empty() ? text : text + others + "\n";

@@ -62,8 +62,10 @@ TestNames tests_of(const RuleViolation& violation) {
     case append_matches: return {"stale-tail", "chain-of-leaders"};
     case entries_stay:
       // A leader that has committed alone, after two changes, acknowledges its successor's entries and keeps its own.
-      return {how, "late-append", "late-catch-up", "late-snapshot", "shorter-log", "older-log", "two-changes"};
-    case one_entry: return {"", "stale-tail", "chain-of-leaders", "snapshot-install"};
+      // A node that has recovered a damaged log contradicts itself later on, with no restart between its messages.
+      return {how,         "late-append", "late-catch-up", "late-snapshot", "shorter-log",
+              "older-log", "two-changes", "torn-write",    "crash-point"};
+    case one_entry: return {"", "stale-tail", "chain-of-leaders", "snapshot-install", "torn-write", "crash-point"};
     case leader_append_only: return {"", "chain-of-leaders", "snapshot-install"};
     case term_stays: break;
   }
@@ -129,7 +131,7 @@ BrokenRule broken_rule_of(const std::vector<Sighted>& group) {
 }
 
 bool follows_tear(const Sighted& one) { return one.first->test == "torn-write"; }
-bool follows_unfinished_change(const Sighted& one) { return follows_tear(one) || one.first->test == "crash-point"; }
+bool follows_unfinished_change(const Sighted& one) { return interrupts_file_change(one.first->test); }
 
 // A torn record and a kill between two file calls need different repairs.
 std::vector<std::vector<Sighted>> mistakes_in(std::vector<Sighted> group) {
@@ -165,6 +167,8 @@ BrokenRule with_failing_test(BrokenRule rule, const SuiteCases& cases) {
 }
 
 }  // namespace
+
+bool interrupts_file_change(std::string_view test) { return test == "torn-write" || test == "crash-point"; }
 
 bool has_own_test(const RuleSighting& sighting) {
   return !sighting.follows_restart && !tests_of(*sighting.violation).front().empty();

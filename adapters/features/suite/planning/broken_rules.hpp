@@ -16,6 +16,9 @@ struct BrokenRule {
   bool damages_every_cluster = false;  // The logs differ without any fault.
 };
 
+// Whether the test stops a node in the middle of a change to its files.
+bool interrupts_file_change(std::string_view test);
+
 // Whether the test is about this rule, or about one way to break it.
 bool is_about(std::string_view test, const RuleViolation& violation);
 

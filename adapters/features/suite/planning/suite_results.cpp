@@ -154,6 +154,7 @@ reports::SuiteProblem reported_problem(const FoundProblem& problem, const std::s
   }
   reported.command = command + " --test " + shell_word(one.name()) + settings_text(one.options());
   if (problem.violation) {
+    reported.has_advice_of_test = problem.test != nullptr && interrupts_file_change(problem.test->name);
     for (const RuleSighting& seen : one.rule_sightings)
       reported.failures_alone += one.is_named && seen.incident.finding == reported.finding ? 1 : 0;
     reported.runs_alone = std::max(one.passes + one.misses + one.incidents.size(), reported.failures_alone);

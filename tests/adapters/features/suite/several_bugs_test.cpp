@@ -75,6 +75,16 @@ TEST(SeveralBugs, AKillBetweenFileCallsGetsNoTickIfOneOfItsPlaysLostAnEntry) {
   EXPECT_EQ(state_of("crash-point", cases), SuiteState::blocked);
 }
 
+TEST(SeveralBugs, ALogThatIsDamagedByAKillBetweenFileCallsFailsThatTestWithItsHint) {
+  FakeSuite fake{
+      .names = {"crash-point:compaction"}, .breaking = {"crash-point"}, .violation = {.rule = "entries-stay"}};
+  EXPECT_EQ(fake.play(fakes::with(Behaviour::passes, {})), 1);
+  EXPECT_EQ(state_of("crash-point", fake.cases), SuiteState::failed);
+  ASSERT_EQ(fake.report.problems.size(), 1U);
+  EXPECT_EQ(fake.report.problems.front().id, "crash-point");
+  EXPECT_TRUE(fake.report.problems.front().has_advice_of_test);
+}
+
 TEST(SeveralBugs, AFollowerThatStaysBehindInAnyStoryIsLaidToTheSnapshots) {
   FakeSuite fake{.detector = "diverged", .signature = std::string(lag_signature)};
   const auto system = [](const ComposedEpisode& episode) {
