@@ -15,11 +15,11 @@
 
 #include "checker/consistency.hpp"
 #include "cumulative/cumulative.hpp"
+#include "custom.hpp"
 #include "engines.hpp"
 #include "explain/explain.hpp"
 #include "explain/time_limit.hpp"
 #include "hinges.hpp"
-#include "models/custom.hpp"
 #include "models/delete_answers.hpp"
 #include "models/kv_register.hpp"
 #include "models/plain.hpp"

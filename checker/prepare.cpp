@@ -12,10 +12,10 @@
 #include <set>
 
 #include "cumulative/cumulative.hpp"
-#include "history/recording/inferences.hpp"
+#include "custom.hpp"
+#include "history/read/mapping/inferences.hpp"
 #include "input_error.hpp"
 #include "models/concrete.hpp"
-#include "models/custom.hpp"
 #include "models/words.hpp"
 
 namespace faultline {

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "history/faults/inferred_status.hpp"
+#include "history/notes/faults/inferred_status.hpp"
 
 namespace faultline {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "models/custom.hpp"
+#include "custom.hpp"
 #include "models/plain.hpp"
 #include "parallel.hpp"
 #include "proof/given_model.hpp"

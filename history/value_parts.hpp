@@ -38,4 +38,13 @@ inline Value without_entry(const Value& map, std::string_view name) {
   return Value::map(std::move(entries));
 }
 
+// Whether `list`, which has a space on either side of each word, holds the word.
+inline bool is_listed(std::string_view list, std::string_view word) {
+  if (word.empty()) return false;
+  for (std::size_t at = list.find(word, 1); at != std::string_view::npos; at = list.find(word, at + 1)) {
+    if (list[at - 1] == ' ' && list.substr(at + word.size()).starts_with(' ')) return true;
+  }
+  return false;
+}
+
 }  // namespace faultline

@@ -5,7 +5,8 @@
 #include <algorithm>
 #include <cmath>
 
-#include "bytes/unicode.hpp"
+#include "history/base/lower_case.hpp"
+#include "unicode.hpp"
 
 namespace faultline {
 
@@ -56,6 +57,12 @@ Event with_process_name(Event event, const Value& name) {
   event.process = nemesis_process;
   const bool usual = (name.is_string() || name.is_keyword()) && name.as_text() == "nemesis";
   return usual ? event : event.with("process", name);
+}
+
+std::string squeezed(std::string_view name) {
+  std::string word = lower_case(name);
+  std::erase_if(word, [](unsigned char c) { return c < 0x80 && (c < 'a' || c > 'z') && (c < '0' || c > '9'); });
+  return word;
 }
 
 }  // namespace faultline

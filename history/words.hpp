@@ -39,4 +39,7 @@ bool is_fraction(const Value& value);
 // How a process that is no client is recorded: as a note; `nemesis` is the usual name and needs no extra.
 Event with_process_name(Event event, const Value& name);
 
+// The name in lower case, without what separates its words: "Start (ms)" is "startms".
+std::string squeezed(std::string_view name);
+
 }  // namespace faultline

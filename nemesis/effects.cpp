@@ -6,7 +6,7 @@
 #include <array>
 #include <set>
 
-#include "history/faults/leaders.hpp"
+#include "history/notes/faults/leaders.hpp"
 #include "strict.hpp"
 
 namespace faultline {

@@ -8,7 +8,7 @@
 #include <faultline/schedule.hpp>
 #include <faultline/system_event.hpp>
 
-#include "history/fault_record.hpp"
+#include "history/notes/fault_record.hpp"
 
 namespace faultline {
 

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "history/raft/raft_message.hpp"
+#include "history/notes/raft/raft_message.hpp"
 
 namespace faultline::suite {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 
 namespace faultline::composed {
 namespace {

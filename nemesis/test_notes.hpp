@@ -11,7 +11,7 @@
 
 #include <optional>
 
-#include "history/raft/step_change.hpp"
+#include "history/notes/raft/step_change.hpp"
 
 namespace faultline::composed {
 

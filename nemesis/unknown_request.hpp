@@ -1,7 +1,7 @@
 // Tells a request that the system does not know from one that it has considered and refused. Pure.
 #pragma once
 
-#include "history/fault_record.hpp"
+#include "history/notes/fault_record.hpp"
 
 namespace faultline {
 

@@ -5,7 +5,7 @@
 #include <span>
 
 #include "history/base/phrases.hpp"
-#include "history/raft/raft_rules.hpp"
+#include "history/notes/raft/raft_rules.hpp"
 #include "run/member_notes.hpp"
 #include "words.hpp"
 

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "history/bytes/unicode.hpp"
+#include "history/unicode.hpp"
 #include "story.hpp"
 #include "words.hpp"
 

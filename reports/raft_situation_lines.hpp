@@ -3,7 +3,7 @@
 
 #include <faultline/value.hpp>
 
-#include "history/raft/raft_situations.hpp"
+#include "history/notes/raft/raft_situations.hpp"
 #include "html/html_writer.hpp"
 
 namespace faultline::reports {

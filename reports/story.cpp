@@ -14,7 +14,7 @@
 #include "checker/verdict_worth.hpp"
 #include "finding_title.hpp"
 #include "history/base/phrases.hpp"
-#include "history/raft/raft_rules.hpp"
+#include "history/notes/raft/raft_rules.hpp"
 #include "isolation.hpp"
 #include "properties/deployment_words.hpp"
 #include "properties/program_properties.hpp"

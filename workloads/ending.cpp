@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <functional>
 
-#include "history/fault_record.hpp"
-#include "history/node_cause.hpp"
+#include "history/notes/fault_record.hpp"
+#include "history/notes/node_cause.hpp"
 #include "loop.hpp"
 #include "maelstrom/workloads.hpp"
 #include "workloads/analyses.hpp"

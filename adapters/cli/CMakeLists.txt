@@ -1,5 +1,5 @@
 # What judging a file needs. Of the targets it knows the facts alone.
-faultline_room(cli_check EXPORTED LIGHT SANITIZED SOURCES_FROM . check check/reading
+faultline_room(cli_check EXPORTED LIGHT SANITIZED SOURCES_FROM . check check/reading ../configure/checking
                DEPENDS history checker workloads nemesis options reports runner_results
                PRIVATE fmt::fmt tomlplusplus::tomlplusplus
                        $<BUILD_INTERFACE:nlohmann_json::nlohmann_json> $<BUILD_INTERFACE:Boost::headers>)
@@ -9,7 +9,7 @@ if(NOT FAULTLINE_PARTS STREQUAL "all")
 endif()
 
 # What a live run needs.
-faultline_room(cli_run ASIO WAITS SOURCES_FROM run targets DEPENDS cli_check runner etcd raft_control
+faultline_room(cli_run ASIO WAITS SOURCES_FROM run ../configure DEPENDS cli_check runner etcd raft_control
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
 
 set_source_files_properties(main/heap.cpp PROPERTIES COMPILE_DEFINITIONS $<$<BOOL:${FAULTLINE_SANITIZE}>:FL_LINKS_SANITIZERS>)

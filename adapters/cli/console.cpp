@@ -73,13 +73,13 @@ void put_prose(std::FILE* stream, std::string_view prose) {
 
 }  // namespace
 
-Console::Console(const Settings& settings)
-    : json_(settings.flag("json")),
-      events_(settings.text("events") == "jsonl"),
-      quiet_(settings.flag("quiet")),
-      verbose_(settings.flag("verbose")),
+Console::Console(const Request& asked)
+    : json_(asked.json()),
+      events_(asked.events() == "jsonl"),
+      quiet_(asked.quiet()),
+      verbose_(asked.verbose()),
       terminal_(::isatty(STDERR_FILENO) == 1 && environment("TERM") != "dumb"),
-      style_{.colour = wants_colour(settings.text("color")), .utf8 = has_utf8(), .verbose = verbose_} {}
+      style_{.colour = wants_colour(asked.color()), .utf8 = has_utf8(), .verbose = verbose_} {}
 
 Console::~Console() { erase_line(); }
 

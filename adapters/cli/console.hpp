@@ -11,7 +11,7 @@
 
 #include <faultline/report.hpp>
 
-#include "adapters/options/settings.hpp"
+#include "adapters/options/request.hpp"
 #include "adapters/platform/progress.hpp"
 #include "adapters/platform/system.hpp"
 
@@ -19,7 +19,7 @@ namespace faultline::cli {
 
 class Console final : public Progress {
  public:
-  explicit Console(const Settings& settings);
+  explicit Console(const Request& asked);
   ~Console() override;
   Console(const Console&) = delete;
   Console& operator=(const Console&) = delete;

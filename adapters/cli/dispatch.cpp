@@ -50,7 +50,7 @@ int print_help(const std::vector<std::string>& words) {
 }
 
 // FAULTLINE_YES takes the values of --yes. An explicit --yes=false overrides it, in child runs too.
-Result<void> settle_yes_variable(const VerbSpec& verb, const Settings& settings) {
+Result<void> settle_yes_variable(const VerbSpec& verb, const Request& asked) {
   const char* text = std::getenv("FAULTLINE_YES");
   const bool may_ask = find_option(verb, "yes") != nullptr || verb.name == "campaign";
   if (text == nullptr || !may_ask) return {};
@@ -58,35 +58,35 @@ Result<void> settle_yes_variable(const VerbSpec& verb, const Settings& settings)
     return Error::bad_input(fmt::format("FAULTLINE_YES cannot be '{}': a flag {}", escape_controls(text), *why),
                             "correct the variable, or unset it");
   }
-  if (settings.given("yes") && !settings.flag("yes")) ::unsetenv("FAULTLINE_YES");
+  if (asked.yes.is_given() && !asked.yes()) ::unsetenv("FAULTLINE_YES");
   return {};
 }
 
 int call(const VerbSpec& verb, const std::vector<std::string>& words, const Commands& commands) {
-  auto settings = Settings::parse(verb, words);
-  if (!settings) {
-    if (!split_command_line(verb, words).is_on("json")) return usage(settings.error().to_string());
-    auto plain = Settings::parse(*find_verb("doctor"), {"--json"});
+  auto asked = Request::parse(verb, words);
+  if (!asked) {
+    if (!split_command_line(verb, words).is_on("json")) return usage(asked.error().to_string());
+    auto plain = Request::parse(*find_verb("doctor"), {"--json"});
     Console console(plain.value());
-    return fail(settings.error(), console);
+    return fail(asked.error(), console);
   }
-  if (settings.value().flag("help-all")) return print(full_help_text(verb));
-  if (settings.value().flag("help")) return print(help_text(verb));
+  if (asked.value().help_all()) return print(full_help_text(verb));
+  if (asked.value().help()) return print(help_text(verb));
   install_signal_handlers();
-  Console console(settings.value());
-  if (auto settled = settle_yes_variable(verb, settings.value()); !settled) return fail(settled.error(), console);
+  Console console(asked.value());
+  if (auto settled = settle_yes_variable(verb, asked.value()); !settled) return fail(settled.error(), console);
   const auto command = commands.find(verb.name);
   if (command == commands.end()) {
     return fail(Error::environment(fmt::format("this program is built without the subcommand '{}'", verb.name),
                                    "use `faultline`; an installed one needs `faultline-full` beside it"),
                 console);
   }
-  if (auto may_write = check_outputs(verb, settings.value()); !may_write) return fail(may_write.error(), console);
+  if (auto may_write = check_outputs(verb, asked.value()); !may_write) return fail(may_write.error(), console);
   const bool only_computes = verb.name == "check" || verb.name == "verify" || verb.name == "sim";
   if (!only_computes) live::declare_secrets_of_environment();
-  if (only_computes && !settings.value().flag("quiet")) advise_optimised_build_when_slow();
-  const int code = command->second(settings.value(), console);
-  if (code == unknown_exit && verb.name == "check" && settings.value().given("time-limit")) advise_optimised_build();
+  if (only_computes && !asked.value().quiet()) advise_optimised_build_when_slow();
+  const int code = command->second(asked.value(), console);
+  if (code == unknown_exit && verb.name == "check" && asked.value().time_limit.is_given()) advise_optimised_build();
   return code;
 }
 

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "history/base/phrases.hpp"
-#include "history/raft/raft_rules.hpp"
+#include "history/notes/raft/raft_rules.hpp"
 #include "pattern.hpp"
 
 namespace faultline::systems {

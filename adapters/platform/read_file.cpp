@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "history/base/read_bytes.hpp"
-#include "history/bytes/unicode.hpp"
+#include "history/unicode.hpp"
 
 namespace faultline::inline platform {
 

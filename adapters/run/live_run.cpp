@@ -3,7 +3,7 @@
 #include <faultline/formats.hpp>
 
 #include "adapters/platform/system.hpp"
-#include "history/journal.hpp"
+#include "adapters/run/record/journal.hpp"
 #include "parts/parts.hpp"
 #include "probing.hpp"
 #include "record/node_logs.hpp"

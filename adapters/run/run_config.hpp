@@ -1,4 +1,4 @@
-// RunConfig: everything that decides one live run, typed and resolved. The command line makes it once from options,
+// RunConfig: everything that decides one live run, typed and resolved. resolve() makes it once from options,
 // files and the environment; nothing below looks any of those up again. Plain data.
 #pragma once
 
@@ -15,6 +15,8 @@
 #include <optional>
 #include <string>
 #include <vector>
+
+#include "nemesis/recipe.hpp"
 
 namespace faultline {
 class ProposedWorkload;  // workloads/proposed.hpp
@@ -39,6 +41,9 @@ struct Placement {
   [[nodiscard]] bool is_default() const { return name.empty(); }
 };
 
+using MakeTarget = std::function<Result<std::unique_ptr<live::Target>>(const RunConfig&, live::TargetOptions)>;
+using MakeWorkload = std::function<Result<Workload>(const WorkloadInfo&, const WorkloadOptions&)>;
+
 // The system under test.
 struct SystemConfig {
   std::string name;                      // in results
@@ -47,8 +52,7 @@ struct SystemConfig {
   std::optional<systems::Description> description;
   live::EndpointsOptions access;
   Placement placement = {};
-  // Takes the place of TargetRow::start.
-  std::function<Result<std::unique_ptr<live::Target>>(const RunConfig&, live::TargetOptions)> make_target = {};
+  MakeTarget make_target = {};  // in place of TargetRow::start
   std::size_t nodes = 3;
   live::NetworkKind network = live::NetworkKind::automatic;
   std::string binary;                 // empty: the usual one
@@ -89,6 +93,7 @@ struct FaultConfig {
   bool needs_packet_queues = false;                                   // The fault proxy may not stand in for NFQUEUE.
   std::vector<std::string> actions = {};  // of the description, that the package `actions` may perform; empty: all
   std::filesystem::path marks;            // the file in which the user notes faults of their own; empty: none
+  bool allows_no_effect = false;          // of those marks, and of the user's commands and actions
   bool is_sampled = false;  // the schedule is a preset's: a fault that cannot be injected is only recorded
   InjectedBy injected_by = InjectedBy::nemesis;
   RequiredFaults required = RequiredFaults::none;
@@ -99,6 +104,7 @@ struct FaultConfig {
   bool skews_cut_off_leader = false;        // see ClockSkewOptions
   std::vector<TestGoal> missing = {};       // the groups that the machine cannot inject, and the run does without
   std::vector<std::string> optional = {};   // the groups that nobody has named, so that remote hosts may lack them
+  RecipeSpace recipe_space = {};            // of a preset: the words that its composed episodes could have had
 
   [[nodiscard]] const std::vector<std::string>& set_up_for() const { return prepared.empty() ? packages : prepared; }
   [[nodiscard]] bool has_episodes() const { return schedule && !schedule->episodes.empty(); }
@@ -121,6 +127,7 @@ struct CheckConfig {
   // The command of the model `program`, and the one that reports name instead if the program's files are about to move.
   std::string model_program = {}, shown_model_program = {};
   bool reads_messages = false;  // and checks Raft's rules, as a test of the suite always does
+  bool writes_landmarks = false;
 };
 
 struct RunConfig {
@@ -148,16 +155,15 @@ struct RunConfig {
   std::string toml;                    // this configuration as the run.toml that repeats the run
   bool is_private = false;             // Only its owner may read the run directory.
 
-  // Takes the place of the built-in workloads.
-  std::function<Result<Workload>(const WorkloadInfo&, const WorkloadOptions&)> make_workload = {};
-  live::HealNode heal_node = {};                               // for what dead runs have left on other machines
-  std::vector<std::shared_ptr<RunExtension>> extensions = {};  // Copies of the configuration share them.
+  MakeWorkload make_workload = {};                                   // in place of the built-in workloads
+  live::HealNode heal_node = {};                                     // for what dead runs have left on other machines
+  std::vector<std::shared_ptr<const RunExtension>> extensions = {};  // Copies of the configuration share them.
 
   // Null if it has none of that type.
   template <class Extension>
-  [[nodiscard]] Extension* find() const {
+  [[nodiscard]] const Extension* find() const {
     for (const auto& extension : extensions) {
-      if (auto* const found = dynamic_cast<Extension*>(extension.get())) return found;
+      if (const auto* const found = dynamic_cast<const Extension*>(extension.get())) return found;
     }
     return nullptr;
   }

@@ -38,15 +38,23 @@ Nodes with_joining_member(Nodes nodes, const Value& schedule) {
 
 }  // namespace
 
-Result<Schedule> read_schedule(const std::filesystem::path& file, const Nodes& nodes) {
+Result<ScheduleFile> ScheduleFile::read(const std::filesystem::path& file) {
   const auto bytes = read_file(file);
   if (!bytes) return bytes.error();
   const auto value = parse_json(bytes.value());
   if (!value) return in_file(file.string(), value.error());
-  auto schedule = schedule_from_value(value.value(), with_joining_member(nodes, value.value()));
-  if (!schedule)
-    return Error::bad_input(fmt::format("{}: {}", file.string(), schedule.error().message), schedule.error().remedy);
-  return schedule;
+  return ScheduleFile{file, value.value()};
+}
+
+Result<Schedule> ScheduleFile::for_nodes(const Nodes& nodes) const {
+  auto schedule = schedule_from_value(value, with_joining_member(nodes, value));
+  if (schedule) return schedule;
+  return Error::bad_input(fmt::format("{}: {}", path.string(), schedule.error().message), schedule.error().remedy);
+}
+
+Result<Schedule> read_schedule(const std::filesystem::path& file) {
+  const auto read = ScheduleFile::read(file);
+  return read ? read.value().for_nodes({}) : read.error();
 }
 
 std::vector<std::string> packages_of(const Schedule& schedule) {

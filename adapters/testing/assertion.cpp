@@ -13,7 +13,7 @@
 #include <system_error>
 
 #include "history/base/ci_commands.hpp"
-#include "history/rewriting/answers.hpp"
+#include "history/read/rewriting/answers.hpp"
 #include "omissions.hpp"
 #include "reports/text/prefix_lines.hpp"
 #include "reports/words.hpp"

@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "call_observer.hpp"
-#include "history/recording/null_argument.hpp"
+#include "history/read/recording/null_argument.hpp"
 
 namespace faultline {
 namespace {

@@ -8,7 +8,7 @@
 #include <faultline/checker.hpp>
 #include <faultline/model.hpp>
 
-#include "history/rewriting/answers.hpp"
+#include "history/read/rewriting/answers.hpp"
 
 namespace faultline {
 

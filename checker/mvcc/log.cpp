@@ -4,7 +4,7 @@
 
 #include <faultline/text.hpp>
 
-#include "history/mvcc/etcd_directory.hpp"
+#include "history/read/mapping/layout.hpp"
 
 namespace faultline::mvcc {
 namespace {
@@ -140,7 +140,7 @@ std::string Log::place(OperationIndex operation) const {
   const bool is_answered = !all.requests[operation].is_indeterminate();
   const EventIndex event = is_answered ? history.completed(operation) : history.invoked(operation);
   const std::uint32_t line = history.line(event);
-  if (const Value& source = history.extra(event).get(source_in_report); line == 0 && source.is_string())
+  if (const Value& source = history.extra(event).get(mapped::source_in_report); line == 0 && source.is_string())
     return fmt::format("({})", escape_controls(source.as_text()));
   const std::string node = node_of(history, operation);
   return fmt::format("({} {}{}{})", line != 0 ? "line" : "event", line != 0 ? line : event, node.empty() ? "" : ", ",

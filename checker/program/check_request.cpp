@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "history/client_names.hpp"
-#include "history/fault_record.hpp"
+#include "history/notes/fault_record.hpp"
 
 namespace faultline::program {
 namespace {

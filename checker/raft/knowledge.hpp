@@ -13,8 +13,8 @@
 #include <memory>
 #include <set>
 
-#include "history/raft/raft_message.hpp"
-#include "history/raft/violation.hpp"
+#include "history/notes/raft/raft_message.hpp"
+#include "history/notes/raft/violation.hpp"
 
 namespace faultline::raft_check {
 

@@ -7,7 +7,7 @@
 #include <functional>
 
 #include "consequences.hpp"
-#include "history/raft/rule_notes.hpp"
+#include "history/notes/raft/rule_notes.hpp"
 #include "situation_watch.hpp"
 
 namespace faultline::raft_check {

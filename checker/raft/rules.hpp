@@ -3,7 +3,7 @@
 
 #include <array>
 
-#include "history/raft/raft_rules.hpp"
+#include "history/notes/raft/raft_rules.hpp"
 #include "knowledge.hpp"
 
 namespace faultline::raft_check {

@@ -1,9 +1,9 @@
-// Recognises the rows of history/raft/raft_situations.hpp, for one message at one node. Pure.
+// Recognises the rows of history/notes/raft/raft_situations.hpp, for one message at one node. Pure.
 #pragma once
 
 #include <bitset>
 
-#include "history/raft/raft_situations.hpp"
+#include "history/notes/raft/raft_situations.hpp"
 #include "node_model.hpp"
 
 namespace faultline::raft_check {

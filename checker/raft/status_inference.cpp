@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "history/faults/inferred_status.hpp"
+#include "history/notes/faults/inferred_status.hpp"
 
 namespace faultline::raft_check {
 

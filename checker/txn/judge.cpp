@@ -8,7 +8,7 @@
 
 #include "checker/verdict_worth.hpp"
 #include "demands.hpp"
-#include "history/recording/inferences.hpp"
+#include "history/read/mapping/inferences.hpp"
 #include "telling.hpp"
 
 namespace faultline::txn {

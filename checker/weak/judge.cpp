@@ -8,7 +8,7 @@
 
 #include "checker/consistency.hpp"
 #include "checker/verdict_worth.hpp"
-#include "history/recording/inferences.hpp"
+#include "history/read/mapping/inferences.hpp"
 #include "log.hpp"
 #include "updates.hpp"
 #include "weak.hpp"

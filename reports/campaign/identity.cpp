@@ -6,7 +6,7 @@
 #include <faultline/rng.hpp>
 
 #include "history/base/fnv.hpp"
-#include "history/causes/rust_names.hpp"
+#include "history/notes/causes/rust_names.hpp"
 #include "reports/identity.hpp"
 #include "stored/finding_sentences.hpp"
 

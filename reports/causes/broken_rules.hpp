@@ -3,8 +3,8 @@
 
 #include <faultline/report.hpp>
 
-#include "history/raft/raft_rules.hpp"
-#include "history/raft/rule_notes.hpp"
+#include "history/notes/raft/raft_rules.hpp"
+#include "history/notes/raft/rule_notes.hpp"
 
 namespace faultline::reports {
 

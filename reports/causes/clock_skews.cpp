@@ -9,7 +9,7 @@
 
 #include "history/base/long_durations.hpp"
 #include "history/base/phrases.hpp"
-#include "history/fault_record.hpp"
+#include "history/notes/fault_record.hpp"
 #include "run/run_account.hpp"
 #include "story.hpp"
 #include "words.hpp"

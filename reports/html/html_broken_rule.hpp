@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "history/raft/violation.hpp"
+#include "history/notes/raft/violation.hpp"
 #include "html_writer.hpp"
 
 namespace faultline::reports {

@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "history/raft/violation.hpp"
+#include "history/notes/raft/violation.hpp"
 #include "html/html_writer.hpp"
 
 namespace faultline::reports {

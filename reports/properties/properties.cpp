@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <array>
 
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "json_text.hpp"
 #include "property_list.hpp"
 #include "stored/verdict.hpp"

@@ -5,7 +5,7 @@
 #include <set>
 #include <tuple>
 
-#include "history/node_cause.hpp"
+#include "history/notes/node_cause.hpp"
 #include "story.hpp"
 #include "words.hpp"
 

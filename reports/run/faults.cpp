@@ -12,7 +12,7 @@
 
 #include "history/base/long_durations.hpp"
 #include "history/base/phrases.hpp"
-#include "history/faults/leaders.hpp"
+#include "history/notes/faults/leaders.hpp"
 #include "history/value_parts.hpp"
 #include "words.hpp"
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "history/fault_record.hpp"
+#include "history/notes/fault_record.hpp"
 
 namespace faultline::reports {
 

@@ -11,7 +11,7 @@
 #include <map>
 
 #include "goal_list.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "history/value_parts.hpp"
 #include "stored/verdict.hpp"
 #include "words.hpp"

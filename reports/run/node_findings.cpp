@@ -13,7 +13,7 @@
 
 #include "faults.hpp"
 #include "history/base/phrases.hpp"
-#include "history/node_cause.hpp"
+#include "history/notes/node_cause.hpp"
 #include "history/unreadable_reply.hpp"
 #include "member_notes.hpp"
 #include "run_account.hpp"

@@ -6,7 +6,7 @@
 #include <map>
 #include <optional>
 
-#include "history/faults/leaders.hpp"
+#include "history/notes/faults/leaders.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "faults.hpp"
-#include "history/faults/leaders.hpp"
+#include "history/notes/faults/leaders.hpp"
 #include "request_waits.hpp"
 
 namespace faultline::reports {

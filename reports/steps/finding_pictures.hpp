@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "history/raft/violation.hpp"
+#include "history/notes/raft/violation.hpp"
 #include "reports/conclusion.hpp"
 #include "step_picture.hpp"
 

@@ -10,7 +10,7 @@
 #include <span>
 
 #include "history/base/phrases.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {

@@ -3,7 +3,7 @@
 
 #include <faultline/finding.hpp>
 
-#include "history/node_cause.hpp"
+#include "history/notes/node_cause.hpp"
 #include "reports/words.hpp"
 
 namespace faultline::stored {

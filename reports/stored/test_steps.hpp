@@ -1,7 +1,7 @@
 // Reads the steps of tests and walks that versions up to 0.6 stored only as sentences. Pure.
 #pragma once
 
-#include "history/raft/step_change.hpp"
+#include "history/notes/raft/step_change.hpp"
 
 namespace faultline::stored {
 

@@ -2,7 +2,7 @@
 
 #include <faultline/formats.hpp>
 
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 
 namespace faultline::stored {
 namespace {

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "history/base/phrases.hpp"
-#include "history/raft/raft_rules.hpp"
+#include "history/notes/raft/raft_rules.hpp"
 #include "story.hpp"
 #include "words.hpp"
 

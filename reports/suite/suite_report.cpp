@@ -8,7 +8,7 @@
 #include "campaign/changes.hpp"
 #include "finding_title.hpp"
 #include "history/base/phrases.hpp"
-#include "history/raft/raft_rules.hpp"
+#include "history/notes/raft/raft_rules.hpp"
 #include "reports/outcome.hpp"
 #include "words.hpp"
 

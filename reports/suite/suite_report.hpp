@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "drop_reason.hpp"
-#include "history/raft/raft_situations.hpp"
+#include "history/notes/raft/raft_situations.hpp"
 #include "reports/campaign_report.hpp"
 
 namespace faultline::reports {

@@ -10,7 +10,7 @@
 #include "campaign/changes.hpp"
 #include "finding_title.hpp"
 #include "history/base/phrases.hpp"
-#include "history/raft/raft_rules.hpp"
+#include "history/notes/raft/raft_rules.hpp"
 #include "raft_situation_lines.hpp"
 #include "suite_lines.hpp"
 #include "suite_report.hpp"

@@ -6,7 +6,7 @@
 #include <faultline/formats.hpp>
 
 #include "conclusion.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "properties/program_properties.hpp"
 #include "reports/identity.hpp"
 #include "reports/outcome.hpp"

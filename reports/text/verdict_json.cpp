@@ -18,7 +18,7 @@
 //   properties      of a live run: {id, claim, state, details, …} for each property; see properties.hpp
 //   tested          {area, name, attempts, count, need, [reason]} for each thing that it set out to test; see goals.hpp
 //   exercised       of the model mvcc: counts by name, such as "snapshots sent", zeros included
-//   raft_situations by id, how many messages have met each situation of history/raft/raft_situations.hpp; no zeros
+//   raft_situations by id, how many messages have met each situation of history/notes/raft/raft_situations.hpp; no zeros
 //   unwritten       files that were asked for and could not be written, with the reason
 //
 // Every way in which the system failed:
@@ -44,8 +44,8 @@
 
 #include "checker/verdict_worth.hpp"
 #include "conclusion.hpp"
-#include "history/node_cause.hpp"
-#include "history/raft/rule_notes.hpp"
+#include "history/notes/node_cause.hpp"
+#include "history/notes/raft/rule_notes.hpp"
 #include "isolation.hpp"
 #include "json_text.hpp"
 #include "properties/program_properties.hpp"

@@ -1,5 +1,5 @@
 // The reader of configurations (run.toml). It takes a path, so the bytes go into a file in memory.
-#include "adapters/options/settings.hpp"
+#include "adapters/options/request.hpp"
 
 #include <sys/mman.h>
 #include <unistd.h>
@@ -30,23 +30,11 @@ class MemoryFile {
   std::string path_;
 };
 
-// Validated once, the typed accessors cannot fail.
-void read_all(const cli::VerbSpec& verb, const cli::Settings& settings) {
-  for (const cli::OptionSpec& option : verb.options) {
-    const std::string text = settings.text(option.name);
-    switch (option.kind) {
-      case cli::OptionKind::flag: static_cast<void>(settings.flag(option.name)); break;
-      case cli::OptionKind::number:
-        if (!text.empty()) static_cast<void>(settings.number(option.name));
-        break;
-      case cli::OptionKind::duration: static_cast<void>(settings.optional_duration(option.name)); break;
-      case cli::OptionKind::size: static_cast<void>(settings.optional_size(option.name)); break;
-      case cli::OptionKind::rate: static_cast<void>(settings.rate(option.name)); break;
-      case cli::OptionKind::list: static_cast<void>(settings.list(option.name)); break;
-      case cli::OptionKind::value: static_cast<void>(settings.value(option.name)); break;
-      default: break;
-    }
-  }
+// Validated once, reading a value cannot fail.
+void read_all(const cli::Request& request) {
+  const auto read = [](const auto&... options) { (static_cast<void>(options.maybe()), ...); };
+  read(request.online, request.seed, request.nodes, request.time_limit, request.silence, request.memory_limit,
+       request.value_size, request.rate, request.max_clock_drift, request.nemesis);
 }
 
 }  // namespace
@@ -54,7 +42,7 @@ void read_all(const cli::VerbSpec& verb, const cli::Settings& settings) {
 void settings(std::string_view bytes) {
   static MemoryFile file;
   const cli::VerbSpec& run = *cli::find_verb("run");
-  const auto first = cli::Settings::from_file(run, file.holding(bytes));
+  const auto first = cli::Request::from_file(file.holding(bytes));
   if (!first) {
     require(first.error().kind == ErrorKind::bad_input, "what is wrong with a file is bad input",
             first.error().message);
@@ -62,19 +50,18 @@ void settings(std::string_view bytes) {
             first.error().message);
     return;
   }
-  read_all(run, first.value());
+  read_all(first.value());
   const std::string text = first.value().to_toml();
-  const auto back = cli::Settings::from_file(run, file.holding(text));
+  const auto back = cli::Request::from_file(file.holding(text));
   if (!back) broken("a configuration written reads", back.error().to_string() + "\n" + text);
   require(back.value().to_toml() == text, "a configuration written comes back equal",
           text + "\n" + back.value().to_toml());
   for (const cli::OptionSpec& option : run.options) {
     if (option.name == "nemesis") continue;  // compared with its parameters, above
-    require(back.value().text(option.name) == first.value().text(option.name), "a setting written comes back equal",
+    require(back.value()[option.name].text() == first.value()[option.name].text(), "a setting written comes back equal",
             std::string(option.name) + "\n" + text);
   }
-  require(back.value().nemesis_parameters() == first.value().nemesis_parameters(),
-          "parameters of the nemesis come back equal", text);
+  require(back.value().fault_keys == first.value().fault_keys, "parameters of the nemesis come back equal", text);
 }
 
 }  // namespace faultline::fuzz

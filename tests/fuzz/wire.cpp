@@ -1,7 +1,7 @@
 #include "adapters/features/suite/messages/formats/built_in.hpp"
 #include "adapters/features/suite/messages/formats/grpc/protobuf.hpp"
 #include "fuzz.hpp"
-#include "history/bytes/unicode.hpp"
+#include "history/unicode.hpp"
 #include "tests/adapters/features/suite/messages/formats/capture.hpp"
 
 namespace faultline::fuzz {

@@ -7,7 +7,7 @@
 
 #include <functional>
 
-#include "history/bytes/unicode.hpp"
+#include "history/unicode.hpp"
 #include "random_values.hpp"
 #include "support.hpp"
 #include "tests/support/writers/writers.hpp"

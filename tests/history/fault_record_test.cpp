@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "history/fault_record.hpp"
+#include "history/notes/fault_record.hpp"
 
 namespace faultline {
 namespace {

@@ -1,8 +1,8 @@
 // Mappings: their language, what they make of each format, the guesses that become entries, and the account of the rest.
 #include <faultline/rng.hpp>
 
-#include "history/bytes/unicode.hpp"
-#include "history/mapping/mapping.hpp"
+#include "history/read/mapping/mapping.hpp"
+#include "history/unicode.hpp"
 #include "support.hpp"
 
 namespace faultline {

@@ -1,5 +1,5 @@
 // Times of one file, in every way that files write them.
-#include "history/recording/moments.hpp"
+#include "history/read/recording/moments.hpp"
 
 #include <faultline/rng.hpp>
 

@@ -6,7 +6,7 @@
 #include <faultline/text.hpp>
 
 #include "history/base/phrases.hpp"
-#include "history/node_cause.hpp"
+#include "history/notes/node_cause.hpp"
 #include "tests/support/cases.hpp"
 
 namespace faultline {

@@ -1,11 +1,11 @@
 // The frames are those that rustc prints with the legacy mangling and with v0.
-#include "history/causes/rust_names.hpp"
+#include "history/notes/causes/rust_names.hpp"
 
 #include <gtest/gtest.h>
 
 #include <faultline/rng.hpp>
 
-#include "history/causes/log_text.hpp"
+#include "history/notes/causes/log_text.hpp"
 #include "tests/support/cases.hpp"
 
 namespace faultline::causes {

@@ -112,7 +112,7 @@ class Reference(AsAUser):
                 ('Weaker consistency levels', 'checker/weak', r'(?:Refutation\{|refuted\("\w+", )"(.*?)"'),
                 ('Revisions and watches (mvcc)', 'checker/mvcc', r'(?m)(?:rule_names\{|^ {50,})"([a-z-]+)"[,}]'),
                 ('The simulator', 'reports', r'\{"(I:[A-Z]+|L)", "')]:
-            text = source(directory) + (source('history/raft') + (ROOT / 'history/unreadable_reply.hpp').read_text() if directory == 'reports/run' else '')
+            text = source(directory) + (source('history/notes/raft') + (ROOT / 'history/unreadable_reply.hpp').read_text() if directory == 'reports/run' else '')
             emitted = set(re.findall(pattern, text))
             self.assertGreater(len(emitted), 4, table)
             self.assertEqual(emitted - listed[table], set(), table)

@@ -6,8 +6,8 @@
 #include <fstream>
 
 #include "history/client_names.hpp"
-#include "history/node_cause.hpp"
-#include "history/raft/rule_notes.hpp"
+#include "history/notes/node_cause.hpp"
+#include "history/notes/raft/rule_notes.hpp"
 #include "reports/identity.hpp"
 #include "reports/outcome.hpp"
 #include "reports/properties/property_list.hpp"

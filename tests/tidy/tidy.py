@@ -65,6 +65,8 @@ ROOMS = {
     'adapters/run/results': (('history', 'checker', 'reports', 'adapters/platform', 'adapters/run/model_program', *SECRETS), False),
     'adapters/run': (('history', 'checker', 'workloads', 'nemesis', 'reports', 'adapters/platform', 'adapters/run/results',
                       'adapters/live', 'adapters/description'), False),
+    'adapters/configure': (('history', 'checker', 'workloads', 'nemesis', 'adapters/platform', 'adapters/options', 'adapters/live',
+                            'adapters/description', 'adapters/run', 'adapters/run/results', 'adapters/run/model_program'), False),
     'adapters/cli': (None, False),
     'tests': (None, False),
 
@@ -92,13 +94,24 @@ ROOMS = {
     # The matrix, the records and the triage of campaigns: pure, beside the table of options that the matrix is checked against.
     f'{F}campaign/ledger': (('history', 'nemesis', 'reports', 'adapters/options', 'adapters/platform/spelling.hpp',
                              'adapters/platform/reference_row.hpp', 'adapters/platform/toml_text.hpp',
-                             'adapters/platform/toml_table.hpp'), True),
+                             'adapters/platform/toml_table.hpp', 'workloads/faultline/workload.hpp'), True),
     f'{F}campaign/triage/rules': (('history', 'nemesis'), True),
 }
 EXPORTED = ('history/base', 'history', 'checker', 'workloads', 'nemesis', 'reports', 'adapters/testing', f'{F}simulator',
             f'{F}simulator/commands')
-# Within their room, each of these folders may include only those before it.
-LAYERS = tuple(f'nemesis/suite/{layer}' for layer in ('stage', 'steps', 'scripts', 'walks', 'episodes', 'player'))
+# In each of these lists, a folder may include only those before it. A file belongs to the longest one that it lies in.
+LAYERS = (
+    [f'nemesis/suite/{layer}' for layer in ('stage', 'steps', 'scripts', 'walks', 'episodes', 'player')],
+    ['history', 'history/notes',
+     *(f'history/read/{layer}' for layer in ('bytes', 'mapping', 'rewriting', 'recording', 'json', 'jepsen', 'records')), 'history/read'],
+    [f'checker/{layer}' for layer in ('models', 'txn', 'search', 'cumulative', 'monitors', 'register', 'weak', 'mvcc', 'proof', 'explain',
+                                      'program', 'online')],
+)
+# Only these turn options into a configuration. Whatever executes a run gets its part of the RunConfig.
+READERS_OF_OPTIONS = ('adapters/options/', 'adapters/configure/', 'adapters/cli/')
+BELOW_CONFIGURE = (*(f'adapters/{room}/' for room in ('run', 'live', 'description', 'etcd', 'raft', 'platform')),
+                   *(f'{F}{part}/' for part in ('deployment/run', 'deployment/remote', 'deployment/agent', 'deployment/members',
+                                                'stores/clients', 'stores/started', 'maelstrom/router', 'suite/playing', 'suite/messages')))
 THREADS_ALLOWED = ('checker/parallel.cpp',)
 # It times a limit for a caller who brings no clock.
 STEADY_CLOCK_ALLOWED = 'checker/parallel.cpp'
@@ -129,8 +142,11 @@ def room_of(path):
 
 
 def includes_higher_layer(path: str, target: str) -> bool:
-    own, other = ('/'.join(name.split('/')[:3]) for name in (path, target))
-    return own in LAYERS and other in LAYERS[LAYERS.index(own) + 1:]
+    for layers in LAYERS:
+        own, other = (max((layer for layer in layers if name.startswith(f'{layer}/')), key=len, default=None) for name in (path, target))
+        if own and other and layers.index(other) > layers.index(own):
+            return True
+    return False
 
 
 def feature_of(path: str) -> str | None:
@@ -207,6 +223,8 @@ def check_includes(files, findings):
                 findings.append(f'{path}:{number}: {why} ({name})')
             if includes_higher_layer(path, target):
                 findings.append(f'{path}:{number}: {name} lies in a higher layer')
+            if path.startswith(BELOW_CONFIGURE) and target.startswith(READERS_OF_OPTIONS):
+                findings.append(f'{path}:{number}: {name} lies above the RunConfig; take the value from there')
             if is_public and '/faultline/' not in '/' + target:
                 findings.append(f'{path}:{number}: a public header may not include the private {name}')
 

@@ -56,6 +56,19 @@ class Tidy(unittest.TestCase):
             files = {f'nemesis/suite/{own}/x.cpp': f'#include "nemesis/suite/{other}/y.hpp"\n', f'nemesis/suite/{other}/y.hpp': '// A header.\n#pragma once\n'}
             self.assertEqual(findings(files)[0], code)
 
+    def test_history_and_the_checker_have_layers(self):
+        for lower, higher in (('history', 'history/notes'), ('history/notes/raft', 'history/read/bytes'), ('history/read/json', 'history/read'),
+                              ('history/read/mapping', 'history/read/recording'), ('checker/models', 'checker/proof')):
+            for own, other, code in ((lower, higher, 1), (higher, lower, 0)):
+                found, out = findings({f'{own}/x.cpp': f'#include "{other}/y.hpp"\n', f'{other}/y.hpp': '// A header.\n#pragma once\n'})
+                self.assertEqual((found, 'higher layer' in out), (code, code == 1), out)
+
+    def test_what_executes_a_run_reads_no_option(self):
+        header = 'adapters/options/request.hpp'
+        for own, code in (('run', 1), ('features/deployment/run', 1), ('features/suite/playing', 1), ('configure', 0)):
+            found, out = findings({f'adapters/{own}/x.cpp': f'#include "{header}"\n', header: '// Prose.\n#pragma once\n'})
+            self.assertEqual((found, 'above the RunConfig' in out), (code, code == 1), out)
+
     def test_the_core_includes_no_feature_except_in_their_list(self):
         for header in ('adapters/features/deployment/feature.hpp', 'nemesis/suite/steps/step.hpp'):
             for path, code in (('adapters/cli/run/x.cpp', 1), ('adapters/run/x.cpp', 1), ('adapters/cli/main/faultline.cpp', 0)):

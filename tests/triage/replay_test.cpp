@@ -15,9 +15,11 @@ class WatchedReplay : public testing::Test {
  protected:
   // A try after the last of `outcomes` breaks.
   Replay replay(const std::vector<RunOutcome>& outcomes, std::size_t most_tries) {
-    Replay result({.run = {.is_online = true}, .findings = recurred.findings}, most_tries);
+    cli::Request online;
+    online.online.set(true);
+    Replay result({.run = online, .findings = recurred.findings}, most_tries);
     result.run([&](const Reproducer& next, const ReportOutcome& report) {
-      kept_going.push_back(next.run.keeps_going);
+      kept_going.push_back(next.run.keep_going());
       if (kept_going.size() <= outcomes.size()) report(outcomes[kept_going.size() - 1]);
     });
     return result;

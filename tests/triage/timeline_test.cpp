@@ -5,7 +5,6 @@
 
 #include <unistd.h>
 
-#include "adapters/features/campaign/commands/reproduce/conversion.hpp"
 #include "adapters/features/campaign/triage/finding_file.hpp"
 #include "adapters/run/record/run_info.hpp"
 #include "nemesis/effects.hpp"
@@ -128,16 +127,15 @@ TEST(FaultTimeline, AnySubsetOfAHuntsFaultsIsAValidScheduleAndSurvivesSaving) {
     const FaultTimeline timeline(sampled_run(rng), Instant::max());
     FaultTimeline::Faults some = timeline.faults();
     std::erase_if(some, [&](const Decision&) { return rng.chance(0.5); });
-    const triage::Reproducer saved{
-        .run = cli::to_recorded(cli::Settings::parse(*cli::find_verb("run"), {"--seed", "1"}).value()),
-        .episode = {1, timeline.episode(some).decisions},
-        .rounds = 3,
-        .findings = {{.detector = "crashed", .cause = "a \"quoted\" \\ é\n'"}}};
+    const triage::Reproducer saved{.run = cli::Request::parse(*cli::find_verb("run"), {"--seed", "1"}).value(),
+                                   .episode = {1, timeline.episode(some).decisions},
+                                   .rounds = 3,
+                                   .findings = {{.detector = "crashed", .cause = "a \"quoted\" \\ é\n'"}}};
     const auto valid = schedule_from_value(to_value(saved.schedule()), three);
     ASSERT_TRUE(valid.ok()) << valid.error().message;
     EXPECT_EQ(valid.value().decisions.size(), 3 * some.size());
     ASSERT_TRUE(write_finding_file(file, saved).ok());
-    const auto read = triage::read_finding_file(file, cli::read_run_options);
+    const auto read = triage::read_finding_file(file);
     std::filesystem::remove(file);
     ASSERT_TRUE(read.ok()) << read.error().message;
     EXPECT_EQ(to_json(to_value(read.value().schedule())), to_json(to_value(saved.schedule())));

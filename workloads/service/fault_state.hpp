@@ -10,7 +10,7 @@
 #pragma once
 
 #include "expectation.hpp"
-#include "history/fault_record.hpp"
+#include "history/notes/fault_record.hpp"
 
 namespace faultline::service {
 

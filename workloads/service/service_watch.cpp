@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "history/node_cause.hpp"
+#include "history/notes/node_cause.hpp"
 #include "wait_events.hpp"
 #include "workloads/proposed.hpp"
 

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "history/base/phrases.hpp"
-#include "history/node_cause.hpp"
+#include "history/notes/node_cause.hpp"
 
 namespace faultline::service {
 namespace {

@@ -13,7 +13,7 @@
 #include "choose_model.hpp"
 #include "commands.hpp"
 #include "fields_option.hpp"
-#include "history/recording/inferences.hpp"
+#include "history/read/mapping/inferences.hpp"
 #include "judge.hpp"
 #include "model_option.hpp"
 #include "reading/guesses.hpp"
@@ -36,19 +36,19 @@ int worse(int a, int b) {
 }
 
 // What cannot be written is not named in the report. The page comes last, for it names the others.
-void write_requested(const Settings& settings, ReportInput& input, const std::optional<Certificate>& certificate,
+void write_requested(const Request& request, ReportInput& input, const std::optional<Certificate>& certificate,
                      Console& console) {
-  if (!certificate || (settings.given("certificate") &&
+  if (!certificate || (request.certificate.is_given() &&
                        !keep_or_tell(write_file(input.certificate_path, to_json(*certificate)), input, console)))
     input.certificate_path.clear();
-  if (settings.given("minimal") && !input.verdict->anomalies.empty()) {
+  if (request.minimal.is_given() && !input.verdict->anomalies.empty()) {
     const std::string minimal = render_minimal_jsonl(*input.history, input.verdict->anomalies.front());
     if (!keep_or_tell(write_file(input.minimal_path, minimal), input, console)) {
       input.minimal_path.clear();
-      input.model_options = meaning_of(settings);  // what is judged again is the whole history
+      input.model_options = meaning_of(request);  // what is judged again is the whole history
     }
   }
-  if (settings.given("report") && !keep_or_tell(write_page(input.report_path, input), input, console))
+  if (request.report.is_given() && !keep_or_tell(write_page(input.report_path, input), input, console))
     input.report_path.clear();
 }
 
@@ -64,15 +64,15 @@ std::optional<Error> twin_keys(const std::vector<Remark>& remarks) {
 
 // What the run recorded of its nodes. A level that ignores real time also lets lost appends pass: they are counted, and are
 // a finding with --durable.
-void add_observations(ReportInput& input, const Settings& settings) {
+void add_observations(ReportInput& input, const Request& request) {
   const History& history = *input.history;
   const Verdict& verdict = *input.verdict;
   std::vector<SystemEvent> events = system_events(history);
   const bool may_pass = verdict.isolation && verdict.isolation->asked != levels().front().name;
-  if ((settings.flag("durable") || may_pass) && !lacks_invocations(history)) {
+  if ((request.durable() || may_pass) && !lacks_invocations(history)) {
     const auto is_loss = [](const SystemEvent& event) { return event.kind == SystemEvent::Kind::lost_writes; };
     const LostAppends lost = lost_appends(history);
-    if (lost.count > 0 && settings.flag("durable")) {
+    if (lost.count > 0 && request.durable()) {
       std::erase_if(events, is_loss);
       events.push_back(lost.event);
     } else if (lost.count > 0 && std::ranges::none_of(events, is_loss)) {
@@ -97,37 +97,36 @@ bool is_of_unfinished_run(const std::filesystem::path& history) {
 
 // A run's history is checked as the run checked it. Its model program is started only for the run's directory, not for
 // a file that happens to lie in one.
-Settings with_options_of_run(const Settings& given, const std::string& argument) {
+Request with_options_of_run(const Request& given, const std::string& argument) {
   const auto history = history_file(argument);
   const std::filesystem::path file = history ? history.value() : "";
   if (file.filename() != "history.jsonl") return given;
-  const auto run = Settings::from_file(*find_verb("run"), (file.parent_path() / "run.toml").string());
-  if (!run || (run.value().given("model-program") && file == argument)) return given;
+  const auto run = Request::from_file((file.parent_path() / "run.toml").string());
+  if (!run || (run.value().model_program.is_given() && file == argument)) return given;
   return with_model_of_run(given, run.value());
 }
 
 // A program that fails is an error, unless that would hide a violation.
-Result<void> add_properties_of_program(ReportInput& input, const Settings& given, Console& console) {
-  if (!given.given("model-program") && was_run_with_program(input.source))
+Result<void> add_properties_of_program(ReportInput& input, const Request& given, Console& console) {
+  if (!given.model_program.is_given() && was_run_with_program(input.source))
     input.unchecked.emplace_back("the rules of this run's model program; name it with --model-program");
   if (reports::has_only_properties(input)) {
     input.unchecked.clear();
-    if (!given.given("model")) console.note("only the program's properties are checked; --model adds a built-in model");
-    if (given.given("certificate")) console.note("no certificate is written: a program's properties have none");
+    if (!given.model.is_given())
+      console.note("only the program's properties are checked; --model adds a built-in model");
+    if (given.certificate.is_given()) console.note("no certificate is written: a program's properties have none");
   }
-  const auto answered = runner::judge_properties(input, given.text("model-program"), console);
+  const auto answered = runner::judge_properties(input, given.model_program(), console);
   if (answered) return {};
   if (exit_code(input) != invalid_exit) return answered.error();
   console.error(answered.error().to_string());
   return {};
 }
 
-void name_requested_files(const Settings& settings, ReportInput& input) {
-  for (auto [option, target] : {std::pair{"report", &input.report_path},
-                                {"minimal", &input.minimal_path},
-                                {"certificate", &input.certificate_path}}) {
-    if (settings.given(option)) *target = settings.text(option);
-  }
+void name_requested_files(const Request& request, ReportInput& input) {
+  if (request.report.is_given()) input.report_path = request.report();
+  if (request.minimal.is_given()) input.minimal_path = request.minimal();
+  if (request.certificate.is_given()) input.certificate_path = request.certificate();
 }
 
 struct Checked {
@@ -143,18 +142,18 @@ bool lacks_times(const History& history) {
 }
 
 // What is said where the machine gives no memory even for that much.
-Checked without_memory(const std::string& path, const Settings& settings, Console& console) {
+Checked without_memory(const std::string& path, const Request& request, Console& console) {
   const History nothing;
   ReportInput input{.history = &nothing, .source = path};
-  input.verdict = unread({.read = {}, .model = settings.text("model"), .unfinished = std::string(out_of_memory)});
+  input.verdict = unread({.read = {}, .model = request.model(), .unfinished = std::string(out_of_memory)});
   describe_tool(input);
   if (!console.json()) print_result(input, console);
   return {exit_code(input), render_verdict_json(input)};
 }
 
 // Judges one history; several paths are its parts.
-Result<Checked> check_one(std::vector<std::string> paths, const Settings& given, Console& console) {
-  const Settings settings = settings_of_model(given);
+Result<Checked> check_one(std::vector<std::string> paths, const Request& given, Console& console) {
+  const Request request = settings_of_model(given);
   for (std::string& path : paths) {
     auto file = history_file(path);
     if (!file) return file.error();
@@ -162,56 +161,56 @@ Result<Checked> check_one(std::vector<std::string> paths, const Settings& given,
   }
   const std::string& path = paths.front();
   const Stopwatch since;
-  const Limits limits = limits_of(settings, "time-limit", since);
-  auto loaded = load(paths, settings, limits, console);
+  const Limits limits = limits_of(request, request.time_limit.maybe(), since);
+  auto loaded = load(paths, request, limits, console);
   if (!loaded) return loaded.error();
   const auto& [read, model, unfinished, layout, is_of_run] = loaded.value();
-  if (settings.flag("durable") && lacks_invocations(read.history))
+  if (request.durable() && lacks_invocations(read.history))
     return in_file(path, Error::bad_input("--durable depends on real time, but the transactions have no invocations",
                                           "remove it"));
   ReportInput input{.history = &read.history, .source = path, .model_options = meaning_of(given)};
   input.seconds_parse = since.elapsed();
-  const bool want_certificate = settings.given("certificate") || settings.given("report");
-  CheckOptions options = check_options(settings);
-  options.stop_at_first = settings.flag("stop-at-first");
+  const bool want_certificate = request.certificate.is_given() || request.report.is_given();
+  CheckOptions options = check_options(request);
+  options.stop_at_first = request.stop_at_first();
   options.explain_briefly = true;
   auto judged = unfinished.empty() ? judge(*input.history, model, std::move(options), limits, want_certificate, console,
-                                           settings.text("model-program"))
+                                           request.model_program())
                                    : Judgement{.verdict = unread(loaded.value())};
   // Registers whose values repeat have no versions, and can still be searched for a legal order.
-  if (!judged && judged.error().remedy == txn::write_each_value_once && settings.text("model") == "auto") {
+  if (!judged && judged.error().remedy == txn::write_each_value_once && request.model() == "auto") {
     if (auto searched =
-            judge(*input.history, "multi-register", check_options(settings), limits, want_certificate, console)) {
+            judge(*input.history, "multi-register", check_options(request), limits, want_certificate, console)) {
       console.note(
           fmt::format("{}: {}: checked as a multi-register, without isolation levels", path, judged.error().message));
       judged = std::move(searched);
     }
   }
-  if (!judged && settings.given("model-program") && judged.error().kind == ErrorKind::environment)
+  if (!judged && request.model_program.is_given() && judged.error().kind == ErrorKind::environment)
     return judged.error();
   if (!judged) {
     const Error error = with_complete_mapping(judged.error(), read.history, layout);
-    return in_file(join(paths, " + "), with_naming_advice(error, read.history, model, settings));
+    return in_file(join(paths, " + "), with_naming_advice(error, read.history, model, request));
   }
   Judgement& judgement = judged.value();
-  const auto hint = question_reading(loaded.value(), judgement.verdict, settings, limits);
+  const auto hint = question_reading(loaded.value(), judgement.verdict, request, limits);
   if (!hint) return in_file(path, hint.error());
   if (judgement.verdict.kind == VerdictKind::valid) {
-    input.unchecked = unchecked_parts(loaded.value(), judgement.verdict, check_options(settings));
+    input.unchecked = unchecked_parts(loaded.value(), judgement.verdict, check_options(request));
     if (!hint.value().empty()) input.unchecked.push_back(hint.value());
   } else if (!hint.value().empty() && !judgement.verdict.anomalies.empty()) {
     judgement.verdict.reason += " " + hint.value();
     judgement.verdict.anomalies.front().sentence += " " + hint.value();
   }
-  input.rewritings = remarks_on_reading(read, judgement.verdict, check_options(settings));
+  input.rewritings = remarks_on_reading(read, judgement.verdict, check_options(request));
   // The weaker levels that still hold are about clients.
-  if (!settings.given("consistency") && std::ranges::count(read.remarks, "no-clients", &Remark::kind) > 0)
+  if (!request.consistency.is_given() && std::ranges::count(read.remarks, "no-clients", &Remark::kind) > 0)
     judgement.verdict.consistency.reset();
-  if (judgement.certificate) judgement.certificate->read_with = reading_of(settings);
+  if (judgement.certificate) judgement.certificate->read_with = reading_of(request);
   for (const Remark& remark : read.remarks) judgement.verdict.ignored.push_back(remark.text);
   if (const auto twins = twin_keys(read.remarks); twins && untested(judgement.verdict)) return in_file(path, *twins);
   input.verdict = std::move(judgement.verdict);
-  add_observations(input, settings);
+  add_observations(input, request);
   input.certificate_verified = judgement.certificate_verified;
   input.time_limit = limits.time;
   input.memory_limit = limits.memory;
@@ -220,60 +219,61 @@ Result<Checked> check_one(std::vector<std::string> paths, const Settings& given,
     input.unchecked.emplace_back("the rest of the run: it was broken off or has not ended, so this history is partial");
   reports::add_broken_rules(input);
   if (interrupts() > 0) input.ending = Ending::interrupted;
-  name_requested_files(settings, input);
+  name_requested_files(request, input);
   const auto repeat = [&](const std::string& flag) {
     input.model_options += input.model_options.empty() ? flag : " " + flag;
   };
-  if (settings.flag("durable")) repeat("--durable");
-  if (given.given("engine")) repeat("--engine " + given.text("engine"));
+  if (request.durable()) repeat("--durable");
+  if (given.engine.is_given()) repeat("--engine " + given.engine());
   // The minimal history, if there is one, is what the reproduce command judges.
   if (!input.minimal_path.empty() && !input.verdict->anomalies.empty())
-    input.model_options = meaning_of_native(settings);
+    input.model_options = meaning_of_native(request);
   describe_tool(input);
-  write_requested(settings, input, judgement.certificate, console);
+  write_requested(request, input, judgement.certificate, console);
   const std::string json = console.json() ? render_verdict_json(input) : "";
   if (console.json()) {
     annotate(input, console);
   } else {
     print_result(input, console);
   }
-  if (settings.flag("open") && !input.report_path.empty()) open_in_browser(settings.text("report"), console);
+  if (request.open() && !input.report_path.empty()) open_in_browser(request.report(), console);
   return Checked{exit_code(input), json, lacks_times(read.history)};
 }
 
 // Each client may have recorded a file of its own.
-bool pass_together(const Settings& settings) {
-  if (settings.given("model-program")) return false;
+bool pass_together(const Request& request) {
+  if (request.model_program.is_given()) return false;
   constexpr Duration patience = std::chrono::seconds(5);
-  auto options = history_options(settings);
+  auto options = history_options(request);
   const auto is_file = [](const std::string& path) {
     std::error_code ignored;
     return std::filesystem::is_regular_file(path, ignored);
   };
-  if (!options || !std::ranges::all_of(settings.arguments(), is_file)) return false;
-  const Limits limits = limits_of(settings, "time-limit", {});
+  if (!options || !std::ranges::all_of(request.arguments, is_file)) return false;
+  const Limits limits = limits_of(request, request.time_limit.maybe(), {});
   options.value().stop = [&] {
     return limits.since.elapsed() > patience || rss_now() > limits.memory ? stopped_by_time : "";
   };
-  const auto read = read_history_files(settings.arguments(), options.value());
+  const auto read = read_history_files(request.arguments, options.value());
   if (!read) return false;
-  const auto model = settings.text("model") == "auto" ? choose_model(read.value().history) : settings.text("model");
-  return model && is_valid_otherwise(read.value().history, model.value(), recheck_options(settings, limits));
+  const auto model = request.model() == "auto" ? choose_model(read.value().history) : request.model();
+  return model && is_valid_otherwise(read.value().history, model.value(), recheck_options(request, limits));
 }
 
 }  // namespace
 
-int check_command(const Settings& settings, Console& console) {
+int check_command(const Request& request, Console& console) {
   std::vector<std::vector<std::string>> histories;
-  if (settings.flag("together")) {
-    histories.push_back(settings.arguments());
+  if (request.together()) {
+    histories.push_back(request.arguments);
   } else {
-    for (const std::string& path : settings.arguments()) histories.push_back({path});
+    for (const std::string& path : request.arguments) histories.push_back({path});
   }
   if (histories.size() > 1) {
-    for (const char* single : option_names("report", "certificate", "minimal")) {
-      if (settings.given(single)) {
-        return fail(Error::bad_input(fmt::format("--{} takes one history, not {}", single, histories.size())), console);
+    for (const Option& option : OptionList{request.report, request.certificate, request.minimal}) {
+      if (option.is_given()) {
+        return fail(Error::bad_input(fmt::format("--{} takes one history, not {}", option.name(), histories.size())),
+                    console);
       }
     }
   }
@@ -284,7 +284,7 @@ int check_command(const Settings& settings, Console& console) {
     const std::string& path = paths.front();
     if (interrupts() > 0) break;
     if (histories.size() > 1 && !console.json()) console.result(path + "\n");
-    const Settings options = paths.size() == 1 ? with_options_of_run(settings, path) : settings;
+    const Request options = paths.size() == 1 ? with_options_of_run(request, path) : request;
     auto checked = within_memory([&] { return check_one(paths, options, console); },
                                  [&]() -> Result<Checked> { return without_memory(path, options, console); });
     if (!checked) {
@@ -297,9 +297,9 @@ int check_command(const Settings& settings, Console& console) {
     objects += (objects.empty() ? "" : ",\n") + checked.value().json;
     exit = worse(exit, checked.value().exit);
     // The parts of a history are merged by their timestamps.
-    if (checked.value().lacks_times && settings.text("order") != "lines") may_be_parts = false;
+    if (checked.value().lacks_times && request.order() != "lines") may_be_parts = false;
   }
-  if (may_be_parts && exit == invalid_exit && !console.json() && pass_together(settings))
+  if (may_be_parts && exit == invalid_exit && !console.json() && pass_together(request))
     console.result("hint: as one history these files pass; if they are parts of one, pass --together\n");
   if (interrupts() > 0) exit = worse(exit, interrupted_exit);  // the histories that are left were not judged
   if (console.json()) console.result(histories.size() == 1 ? objects + "\n" : "[" + objects + "]\n");

@@ -36,30 +36,29 @@ bool was_recorded_by_run(const std::filesystem::path& file, const History& histo
          (file.filename() == "history.jsonl" && std::filesystem::exists(file.parent_path() / "run.toml", ignored));
 }
 
-void apply_plain_words(const Settings& settings, Loaded& loaded, Console& console) {
+void apply_plain_words(const Request& request, Loaded& loaded, Console& console) {
   ReadResult& read = loaded.read;
   if (has_expiring_keys(read.history, loaded.layout, loaded.model)) {
     loaded.model = "kv";
     if (loaded.layout.unread == std::vector<std::string>{"ttl"})
       std::erase_if(read.remarks, [](const Remark& remark) { return remark.kind == "unread-fields"; });
   }
-  auto plain = in_words_of_model(read.history, loaded.layout, loaded.model, check_options(settings));
+  auto plain = in_words_of_model(read.history, loaded.layout, loaded.model, check_options(request));
   if (!plain) return;
   read.history = std::move(plain->history);
   read.remarks.push_back({"plain-words", 1, std::move(plain->remark)});
   console.note(read.remarks.back().text);
 }
 
-std::string repeated_model_program(const Settings& settings) {
-  return "--model-program " + shell_word(model::anchored(settings.text("model-program"), {}));
+std::string repeated_model_program(const Request& request) {
+  return "--model-program " + shell_word(model::anchored(request.model_program(), {}));
 }
 
 // Below linearizability a write need not precede what follows it in time, so it cannot stand for an initial value.
-Result<void> apply_initial_by_key(const Settings& settings, std::string_view model, ReadResult& read,
-                                  Console& console) {
-  const Value initial = settings.value("initial");
+Result<void> apply_initial_by_key(const Request& request, std::string_view model, ReadResult& read, Console& console) {
+  const Value initial = request.initial();
   if (!is_initial_by_key(initial, read.history, model)) return {};
-  if (const std::string level = settings.text("consistency"); !level.empty() && level != consistency_levels[0]) {
+  if (const std::string level = request.consistency(); !level.empty() && level != consistency_levels[0]) {
     return Error::bad_input(
         fmt::format("--initial: the level {} takes one value for all keys, not a map by key", level),
         "begin the history with a write of each key's value");
@@ -74,17 +73,17 @@ Result<void> apply_initial_by_key(const Settings& settings, std::string_view mod
 
 }  // namespace
 
-Result<Loaded> load(const std::vector<std::string>& paths, const Settings& settings, const Limits& limits,
+Result<Loaded> load(const std::vector<std::string>& paths, const Request& request, const Limits& limits,
                     Console& console) {
   const std::string path = join(paths, " + ");
-  if (auto fitting = check_model_options(settings); !fitting) return fitting.error();
+  if (auto fitting = check_model_options(request); !fitting) return fitting.error();
   console.phase("read", path);
 #if defined(__linux__)
   // Large pages (main/heap.cpp) hold some megabytes that nobody asked for, which is more than a tenth of a small limit.
   constexpr std::uint64_t small_limit = std::uint64_t{256} << 20U;
   if (limits.memory < small_limit) ::prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0);
 #endif
-  auto asked = history_options(settings);
+  auto asked = history_options(request);
   if (!asked) return asked.error();
   ReadOptions options = std::move(asked).value();
   std::string_view stopped;
@@ -98,16 +97,15 @@ Result<Loaded> load(const std::vector<std::string>& paths, const Settings& setti
     }
     return stopped;
   };
-  const InferenceFilter filter =
-      inferences_for(std::string(canonical_model(settings.text("model"))), settings.text("consistency"),
-                     settings.text("model-program"), limits.time.value_or(Duration::max()));
+  const InferenceFilter filter = inferences_for(std::string(canonical_model(request.model())), request.consistency(),
+                                                request.model_program(), limits.time.value_or(Duration::max()));
   const auto read_all = [&] { return mapped::read_with_layout(paths, options, filter); };
   auto laid_out = within_memory(read_all, [&]() -> Result<mapped::LaidOut> {
     stopped = out_of_memory;
     return Error::environment(std::string(out_of_memory));
   });
   if (!laid_out && !stopped.empty()) {
-    return Loaded{.read = {}, .model = settings.text("model"), .unfinished = std::string(stopped)};
+    return Loaded{.read = {}, .model = request.model(), .unfinished = std::string(stopped)};
   }
   if (!laid_out) return laid_out.error();
   auto& [read, layout] = laid_out.value();
@@ -120,25 +118,25 @@ Result<Loaded> load(const std::vector<std::string>& paths, const Settings& setti
   const bool surprising = read.format == Format::records;
   surprising ? console.note(fmt::format("{}: {}", path, read.chosen)) : console.log(read.chosen);
   for (const Remark& remark : read.remarks) console.note(fmt::format("{}: {}", path, remark.text));
-  std::string model(canonical_model(settings.text("model")));
-  if (settings.given("model-program")) model = program_model;
+  std::string model(canonical_model(request.model()));
+  if (request.model_program.is_given()) model = program_model;
   if (const std::string stored = model_of_store(paths.front());
-      model == "auto" && !stored.empty() && !settings.given("consistency")) {
+      model == "auto" && !stored.empty() && !request.consistency.is_given()) {
     model = stored;
     console.note(fmt::format("{}: model {}, as the test is named (--model names another)", path, model));
   } else if (model == "auto") {
     auto chosen = choose_model(read.history);
-    if (!chosen) return with_naming_advice(chosen.error(), read.history, model, settings);
+    if (!chosen) return with_naming_advice(chosen.error(), read.history, model, request);
     model = std::move(chosen).value();
     console.note(
         fmt::format("{}: model {} (--model names another{})", path, model, also_possible(read.history, model)));
   }
-  if (settings.text("returns") == "previous" && !is_register_model(model) && model != "counter-with-total")
+  if (request.returns() == "previous" && !is_register_model(model) && model != "counter-with-total")
     return Error::bad_input(fmt::format("--returns does not apply to the model {}", model), "remove it");
   Loaded loaded{.read = std::move(read), .model = std::move(model), .unfinished = {}, .layout = std::move(layout)};
   loaded.is_of_run = was_recorded_by_run(paths.front(), loaded.read.history);
-  if (!loaded.is_of_run) apply_plain_words(settings, loaded, console);
-  if (auto fits = apply_initial_by_key(settings, loaded.model, loaded.read, console); !fits) return fits.error();
+  if (!loaded.is_of_run) apply_plain_words(request, loaded, console);
+  if (auto fits = apply_initial_by_key(request, loaded.model, loaded.read, console); !fits) return fits.error();
   if (interrupts() > 0) return Loaded{.read = {}, .model = std::move(loaded.model), .unfinished = "interrupted"};
   return loaded;
 }
@@ -152,21 +150,21 @@ Verdict unread(const Loaded& loaded) {
   return verdict;
 }
 
-CheckOptions check_options(const Settings& settings) {
+CheckOptions check_options(const Request& request) {
   CheckOptions options;
-  options.initial = settings.value("initial");
-  options.failed_cas = settings.text("failed-cas") == "observe" ? FailedCas::observe : FailedCas::drop;
-  options.nil_read = settings.text("nil-read") == "unknown" ? NilRead::unknown : NilRead::value;
-  options.consistency = settings.text("consistency");
-  options.engine = settings.text("engine");
-  options.returns = settings.text("returns") == "previous" ? Returns::previous : Returns::ignored;
-  options.least_first = settings.flag("least-first");
-  if (settings.given("capacity")) options.capacity = settings.number("capacity");
+  options.initial = request.initial();
+  options.failed_cas = request.failed_cas() == "observe" ? FailedCas::observe : FailedCas::drop;
+  options.nil_read = request.nil_read() == "unknown" ? NilRead::unknown : NilRead::value;
+  options.consistency = request.consistency();
+  options.engine = request.engine();
+  options.returns = request.returns() == "previous" ? Returns::previous : Returns::ignored;
+  options.least_first = request.least_first();
+  if (request.capacity.is_given()) options.capacity = request.capacity();
   return options;
 }
 
-CheckOptions recheck_options(const Settings& settings, const Limits& limits) {
-  CheckOptions options = check_options(settings);
+CheckOptions recheck_options(const Request& request, const Limits& limits) {
+  CheckOptions options = check_options(request);
   options.explain = false;
   options.memory_limit = limits.memory - std::min(limits.memory, rss_now());
   options.time_limit = limits.time.value_or(Duration::max());
@@ -175,33 +173,33 @@ CheckOptions recheck_options(const Settings& settings, const Limits& limits) {
   return options;
 }
 
-std::string meaning_of(const Settings& settings) {
+std::string meaning_of(const Request& request) {
   std::vector<std::string> flags;
-  for (const char* name :
-       option_names("consistency", "failed-cas", "nil-read", "initial", "returns", "capacity", "format", "order")) {
-    if (settings.given(name)) flags.push_back(fmt::format("--{} {}", name, shell_word(settings.text(name))));
+  for (const Option& option : OptionList{request.consistency, request.failed_cas, request.nil_read, request.initial,
+                                         request.returns, request.capacity, request.format, request.order}) {
+    if (option.is_given()) flags.push_back(fmt::format("--{} {}", option.name(), shell_word(option.text())));
   }
-  if (settings.given("model-program")) flags.push_back(repeated_model_program(settings));
-  if (settings.given("fields")) flags.push_back(repeated_fields(settings));
-  for (const char* name : option_names("independent", "least-first")) {
-    if (settings.flag(name)) flags.push_back(fmt::format("--{}", name));
+  if (request.model_program.is_given()) flags.push_back(repeated_model_program(request));
+  if (request.fields.is_given()) flags.push_back(repeated_fields(request));
+  for (const Option& option : OptionList{request.independent, request.least_first}) {
+    if (option.is_asked_for()) flags.push_back(fmt::format("--{}", option.name()));
   }
-  if (const auto& paths = settings.arguments(); paths.size() > 1 && settings.flag("together")) {
+  if (const auto& paths = request.arguments; paths.size() > 1 && request.together()) {
     flags.emplace_back("--together");
     for (std::size_t i = 1; i < paths.size(); ++i) flags.push_back(whole_path(paths[i]));
   }
   return join(flags, " ");
 }
 
-std::string meaning_of_native(const Settings& settings) {
+std::string meaning_of_native(const Request& request) {
   std::vector<std::string> flags;
-  if (settings.text("failed-cas") == "observe") flags.emplace_back("--failed-cas observe");
-  if (settings.text("nil-read") == "unknown") flags.emplace_back("--nil-read unknown");
-  for (const char* name : option_names("consistency", "initial", "returns", "capacity")) {
-    if (settings.given(name)) flags.push_back(fmt::format("--{} {}", name, shell_word(settings.text(name))));
+  if (request.failed_cas() == "observe") flags.emplace_back("--failed-cas observe");
+  if (request.nil_read() == "unknown") flags.emplace_back("--nil-read unknown");
+  for (const Option& option : OptionList{request.consistency, request.initial, request.returns, request.capacity}) {
+    if (option.is_given()) flags.push_back(fmt::format("--{} {}", option.name(), shell_word(option.text())));
   }
-  if (settings.flag("least-first")) flags.emplace_back("--least-first");
-  if (settings.given("model-program")) flags.push_back(repeated_model_program(settings));
+  if (request.least_first()) flags.emplace_back("--least-first");
+  if (request.model_program.is_given()) flags.push_back(repeated_model_program(request));
   return join(flags, " ");
 }
 

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "adapters/options/settings.hpp"
+#include "adapters/options/request.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "console.hpp"
-#include "history/mapping/layout.hpp"
+#include "history/read/mapping/layout.hpp"
 #include "judge.hpp"
 
 namespace faultline::cli {
@@ -25,19 +25,19 @@ struct Loaded {
 
 // Reads a history and tells what was noticed; `--model auto` is decided by the operations, and said. Several paths are one
 // history that several clients recorded (--together).
-Result<Loaded> load(const std::vector<std::string>& paths, const Settings& settings, const Limits& limits,
+Result<Loaded> load(const std::vector<std::string>& paths, const Request& asked, const Limits& limits,
                     Console& console);
 // What is said of a history that could not be read within its limits.
 Verdict unread(const Loaded& loaded);
 
-CheckOptions check_options(const Settings& settings);
+CheckOptions check_options(const Request& asked);
 // The same for a second check of a history, without explanations and within what is left of the limits, which must
 // outlive the result.
-CheckOptions recheck_options(const Settings& settings, const Limits& limits);
+CheckOptions recheck_options(const Request& asked, const Limits& limits);
 
 // The options of `check` that change the meaning of a history, as the reproduce command must repeat them, with the other
 // files that belong to it: of the file itself, and of its native rewriting, where keys are keys.
-std::string meaning_of(const Settings& settings);
-std::string meaning_of_native(const Settings& settings);
+std::string meaning_of(const Request& asked);
+std::string meaning_of_native(const Request& asked);
 
 }  // namespace faultline::cli

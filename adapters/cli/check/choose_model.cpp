@@ -14,8 +14,8 @@
 
 #include "fields_option.hpp"
 #include "history/base/phrases.hpp"
-#include "history/mapping/vocabulary.hpp"
 #include "history/mvcc/operations.hpp"
+#include "history/read/mapping/vocabulary.hpp"
 #include "reading/plain_words.hpp"
 
 namespace faultline::cli {
@@ -206,7 +206,7 @@ std::string kinds_of_keys(const History& history) {
 
 }  // namespace
 
-Error with_naming_advice(Error error, const History& history, std::string_view model, const Settings& settings) {
+Error with_naming_advice(Error error, const History& history, std::string_view model, const Request& request) {
   constexpr std::size_t most_entries = 12;
   if (error.kind != ErrorKind::bad_input || model == transactions_model) return error;
   const Signs signs = signs_of(history);
@@ -225,7 +225,7 @@ Error with_naming_advice(Error error, const History& history, std::string_view m
   // Where another model knows the operations, the error already names it.
   if (best->unknown > 0 && !suitable_models(signs).empty()) return error;
   error.remedy += fmt::format("{}to rename operations, pass {}{}", error.remedy.empty() ? "" : "\n  ",
-                              fields_with(settings, join(best->entries, ",")),
+                              fields_with(request, join(best->entries, ",")),
                               best->unknown > 0 ? "; skip=OPERATION leaves out one that changes nothing" : "");
   return error;
 }

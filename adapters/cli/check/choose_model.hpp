@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "adapters/options/settings.hpp"
+#include "adapters/options/request.hpp"
 
 namespace faultline::cli {
 
@@ -18,6 +18,6 @@ std::string also_possible(const History& history, std::string_view chosen);
 
 // The error, with the entries of --fields that would give the operations names that the model knows. If the model is
 // "auto", the one that needs the fewest is taken.
-Error with_naming_advice(Error error, const History& history, std::string_view model, const Settings& settings);
+Error with_naming_advice(Error error, const History& history, std::string_view model, const Request& asked);
 
 }  // namespace faultline::cli

@@ -8,7 +8,7 @@
 
 #include "adapters/platform/read_file.hpp"
 #include "history/base/phrases.hpp"
-#include "history/mapping/mapping.hpp"
+#include "history/read/mapping/mapping.hpp"
 
 namespace faultline::cli {
 
@@ -24,8 +24,8 @@ bool names_mapping_file(std::string_view item) {
   return item.find('=') == std::string_view::npos || is_mapping_path(item);
 }
 
-std::vector<std::string> items_of_fields(const Settings& settings) {
-  const std::string text = settings.text("fields");
+std::vector<std::string> items_of_fields(const Request& asked) {
+  const std::string text = asked.fields.text();
   if (is_mapping_path(text)) return {text};
   const std::vector<std::string_view> items = mapped::split_items(text);
   return {items.begin(), items.end()};
@@ -52,11 +52,11 @@ Result<std::vector<FieldName>> entries_of_item(const std::string& item) {
 
 }  // namespace
 
-Result<ReadOptions> history_options(const Settings& settings) {
-  ReadOptions options{.format = *parse_format(settings.text("format")), .independent = settings.flag("independent")};
-  const std::string order = settings.text("order");
+Result<ReadOptions> history_options(const Request& asked) {
+  ReadOptions options{.format = *parse_format(asked.format()), .independent = asked.independent()};
+  const std::string order = asked.order();
   if (order != "auto") options.order = order == "time" ? LineOrder::time : LineOrder::lines;
-  for (const std::string& item : items_of_fields(settings)) {
+  for (const std::string& item : items_of_fields(asked)) {
     const auto entries = entries_of_item(item);
     if (!entries) return entries.error();
     options.fields.insert(options.fields.end(), entries.value().begin(), entries.value().end());
@@ -64,13 +64,13 @@ Result<ReadOptions> history_options(const Settings& settings) {
   return options;
 }
 
-Value reading_of(const Settings& settings) {
+Value reading_of(const Request& asked) {
   std::vector<Value::Entry> options;
-  for (const char* name : option_names("format", "order")) {
-    if (settings.text(name) != "auto") options.emplace_back(name, settings.text(name));
+  for (const Option& option : OptionList{asked.format, asked.order}) {
+    if (option.text() != "auto") options.emplace_back(option.name(), option.text());
   }
-  if (settings.flag("independent")) options.emplace_back("independent", true);
-  if (const auto read = history_options(settings); read && !read.value().fields.empty()) {
+  if (asked.independent()) options.emplace_back("independent", true);
+  if (const auto read = history_options(asked); read && !read.value().fields.empty()) {
     std::vector<std::string> entries;
     for (const auto& [left, right] : read.value().fields) entries.push_back(fmt::format("{}={}", left, right));
     options.emplace_back("fields", join(entries, ","));
@@ -78,12 +78,12 @@ Value reading_of(const Settings& settings) {
   return options.empty() ? Value() : Value::map(std::move(options));
 }
 
-Result<ReadOptions> history_options(const Settings& settings, const Value& read_with) {
-  auto given = history_options(settings);
+Result<ReadOptions> history_options(const Request& asked, const Value& read_with) {
+  auto given = history_options(asked);
   if (!given) return given;
   ReadOptions& options = given.value();
   const auto stored = [&](const char* name) {
-    return !settings.given(name) && read_with.get(name).is_string() ? read_with.get(name).as_text() : "";
+    return !asked[name].is_given() && read_with.get(name).is_string() ? read_with.get(name).as_text() : "";
   };
   options.format = parse_format(stored("format")).value_or(options.format);
   if (!stored("order").empty()) options.order = stored("order") == "time" ? LineOrder::time : LineOrder::lines;
@@ -96,8 +96,8 @@ Result<ReadOptions> history_options(const Settings& settings, const Value& read_
   return given;
 }
 
-std::string repeated_fields(const Settings& settings) {
-  std::vector<std::string> items = items_of_fields(settings);
+std::string repeated_fields(const Request& asked) {
+  std::vector<std::string> items = items_of_fields(asked);
   for (std::string& item : items) {
     std::error_code ignored;
     if (names_mapping_file(item)) item = std::filesystem::absolute(item, ignored).string();
@@ -105,8 +105,8 @@ std::string repeated_fields(const Settings& settings) {
   return mapped::as_option(join(items, ","));
 }
 
-std::string fields_with(const Settings& settings, std::string_view additions) {
-  std::vector<std::string> items = items_of_fields(settings);
+std::string fields_with(const Request& asked, std::string_view additions) {
+  std::vector<std::string> items = items_of_fields(asked);
   items.emplace_back(additions);
   return mapped::as_option(join(items, ","));
 }

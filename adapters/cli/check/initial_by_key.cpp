@@ -4,8 +4,8 @@
 #include <map>
 
 #include "checker/models/plain.hpp"
-#include "history/mapping/vocabulary.hpp"
-#include "history/rewriting/copier.hpp"
+#include "history/read/mapping/vocabulary.hpp"
+#include "history/read/rewriting/copier.hpp"
 
 namespace faultline::cli {
 

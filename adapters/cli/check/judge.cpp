@@ -14,29 +14,6 @@
 
 namespace faultline::cli {
 
-namespace {
-
-// Finding the default reads a dozen files of the kernel, which takes as long as checking a short history.
-std::uint64_t recent_default_memory_limit() {
-  thread_local Stopwatch age;
-  thread_local std::uint64_t limit = default_memory_limit();
-  if (age.elapsed() > std::chrono::milliseconds(100)) {
-    age = Stopwatch();
-    limit = default_memory_limit();
-  }
-  return limit;
-}
-
-}  // namespace
-
-Limits limits_of(const Settings& settings, OptionName time_limit, Stopwatch since) {
-  Limits limits{.time = settings.optional_duration(time_limit), .since = since};
-  limits.memory = settings.optional_size("memory-limit").value_or(recent_default_memory_limit());
-  const auto threads = static_cast<unsigned>(std::min<std::uint64_t>(settings.number("threads"), 1024));
-  limits.threads = threads == 0 ? core_count() : threads;
-  return limits;
-}
-
 void annotate(const ReportInput& input, Console& console) {
   if (console.wants_summary()) console.summary(render_markdown(input));
   const char* where = std::getenv("GITHUB_ACTIONS");

@@ -1,4 +1,4 @@
-// The command line's part in checking a history: the limits that the options ask for, and the printed result.
+// The command line's part in checking a history: the printed result.
 #pragma once
 
 #include <faultline/certificate.hpp>
@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-#include "adapters/options/settings.hpp"
+#include "adapters/configure/checking/check_options.hpp"
 #include "adapters/platform/system.hpp"
 #include "adapters/run/results/judge.hpp"
 #include "adapters/run/results/run_files.hpp"
@@ -21,12 +21,8 @@ using runner::describe_tool;
 using runner::judge;
 using runner::Judgement;
 using runner::keep_or_tell;
-using runner::Limits;
 using runner::write_page;
 using runner::write_run_files;
-
-// From --threads, --memory-limit and the named time limit.
-Limits limits_of(const Settings& settings, OptionName time_limit, Stopwatch since);
 
 // Under GitHub Actions: what is wrong, as annotations on stderr.
 void annotate(const ReportInput& input, Console& console);

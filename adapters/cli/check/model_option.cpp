@@ -10,54 +10,42 @@
 
 namespace faultline::cli {
 
-Settings settings_of_model(Settings given) {
-  const bool names_built_in = given.given("model") ? given.text("model") != program_model : given.given("consistency");
-  if (!names_built_in || !given.given("model-program")) return given;
-  const auto abilities =
-      model::abilities(given.text("model-program"), given.optional_duration("time-limit").value_or(Duration::max()));
+Request settings_of_model(Request given) {
+  const bool names_built_in = given.model.is_given() ? given.model() != program_model : given.consistency.is_given();
+  if (!names_built_in || !given.model_program.is_given()) return given;
+  const auto abilities = model::abilities(given.model_program(), given.time_limit.maybe().value_or(Duration::max()));
   // check_model_options() refuses a second model. A program that does not start is reported with its properties.
-  if (!abilities || !abilities.value().has_step) given.unset("model-program");
+  if (!abilities || !abilities.value().has_step) given.model_program.unset();
   return given;
 }
 
-Result<void> check_model_options(const Settings& settings) {
-  const bool is_named = settings.text("model") == program_model;
-  if (!settings.given("model-program")) {
+Result<void> check_model_options(const Request& asked) {
+  const bool is_named = asked.model() == program_model;
+  if (!asked.model_program.is_given()) {
     if (!is_named) return {};
     return Error::bad_input("--model program requires --model-program",
                             R"(give its command, as in --model-program "python3 model.py")");
   }
-  for (const std::string_view name :
-       option_names("model", "consistency", "initial", "returns", "capacity", "least-first")) {
-    if (settings.asks_for(name) && !(name == "model" && is_named)) {
+  for (const Option& option :
+       OptionList{asked.model, asked.consistency, asked.initial, asked.returns, asked.capacity, asked.least_first}) {
+    if (option.is_asked_for() && !(option.name() == "model" && is_named)) {
       return Error::bad_input(
-          fmt::format("--{} cannot be used with --model-program", name),
+          fmt::format("--{} cannot be used with --model-program", option.name()),
           "remove it: the program alone defines the model, unless it has no `state` and --model names one");
     }
   }
-  const auto words = model::words_of(settings.text("model-program"));
+  const auto words = model::words_of(asked.model_program());
   return words ? Result<void>() : words.error();
 }
 
-Settings with_model_of_run(Settings given, const Settings& run) {
-  if (!given.given("consistency") && !given.given("model") && run.given("consistency"))
-    given.set("consistency", run.text("consistency"));
-  if (given.given("model") || given.given("model-program")) return given;
-  if (run.given("model-program")) given.set("model-program", model_command(run));
-  const std::string_view usual = find_workload(run.text("workload")).value().model;
-  given.set("model", run.given("model") ? run.text("model") : std::string(usual));
+Request with_model_of_run(Request given, const Request& run) {
+  if (!given.consistency.is_given() && !given.model.is_given() && run.consistency.is_given())
+    given.consistency.set(run.consistency());
+  if (given.model.is_given() || given.model_program.is_given()) return given;
+  if (run.model_program.is_given()) given.model_program.set(model_command(run));
+  const std::string_view usual = find_workload(run.workload()).value().model;
+  given.model.set(run.model.is_given() ? run.model() : std::string(usual));
   return given;
-}
-
-std::filesystem::path model_directory(const Settings& run) {
-  if (!run.is_described()) return {};
-  std::error_code ignored;
-  const std::filesystem::path description = std::filesystem::absolute(run.description_path(), ignored);
-  return std::filesystem::is_directory(description, ignored) ? description : description.parent_path();
-}
-
-std::string model_command(const Settings& run) {
-  return run.given("model-program") ? model::located(run.text("model-program"), model_directory(run)) : "";
 }
 
 }  // namespace faultline::cli

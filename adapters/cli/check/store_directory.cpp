@@ -6,7 +6,7 @@
 #include <filesystem>
 
 #include "checker/consistency.hpp"
-#include "history/mvcc/etcd_directory.hpp"
+#include "history/read/records/etcd_directory.hpp"
 
 namespace faultline::cli {
 

@@ -16,8 +16,8 @@
 #include "checker/proof/digest.hpp"
 #include "commands.hpp"
 #include "fields_option.hpp"
-#include "history/mapping/layout.hpp"
-#include "history/mapping/vocabulary.hpp"
+#include "history/read/mapping/layout.hpp"
+#include "history/read/mapping/vocabulary.hpp"
 #include "initial_by_key.hpp"
 #include "reading/inference_filter.hpp"
 #include "reading/plain_words.hpp"
@@ -38,24 +38,23 @@ int exit_code_of(Verification::Outcome outcome) {
 }
 
 // A certificate may come from anyone, so it names no command, and only the command line can start a program.
-Result<Verification> verify_as_asked(const History& history, const Certificate& claim, const Settings& settings) {
+Result<Verification> verify_as_asked(const History& history, const Certificate& claim, const Request& request) {
   const bool needs_program = claim.model == program_model;
-  if (needs_program && settings.given("model-program"))
-    return model::verify(settings.text("model-program"), history, claim);
+  if (needs_program && request.model_program.is_given()) return model::verify(request.model_program(), history, claim);
   if (needs_program) {
     return Error::bad_input("this certificate was made with a model program",
                             R"(give its command, as in --model-program "python3 model.py")");
   }
-  if (settings.given("model-program")) {
+  if (request.model_program.is_given()) {
     return Error::bad_input(fmt::format("this certificate was made with the model {}", escape_controls(claim.model)),
                             "remove --model-program");
   }
   return verify(history, claim);
 }
 
-Result<std::vector<std::string>> history_paths(const Settings& settings) {
-  std::vector<std::string> paths(settings.arguments().begin(), settings.arguments().end() - 1);
-  if (paths.size() > 1 && !settings.flag("together"))
+Result<std::vector<std::string>> history_paths(const Request& request) {
+  std::vector<std::string> paths(request.arguments.begin(), request.arguments.end() - 1);
+  if (paths.size() > 1 && !request.together())
     return Error::bad_input("a certificate is about one history", "if these files are its parts, pass --together");
   for (std::string& path : paths) {
     auto file = history_file(path);
@@ -135,7 +134,7 @@ std::optional<ReadOptions> with_guessed_mismatch_as_failure(ReadOptions options,
 }
 
 Result<ReadResult> read_all(const std::vector<std::string>& paths, const ReadOptions& options, const Certificate& claim,
-                            const Settings& settings) {
+                            const Request& request) {
   const auto read_with = [&](const InferenceFilter& filter) -> Result<ReadResult> {
     auto read = mapped::read_with_layout(paths, options, filter);
     if (!read) return read.error();
@@ -146,7 +145,7 @@ Result<ReadResult> read_all(const std::vector<std::string>& paths, const ReadOpt
     rewrite_as_checked(read.value().read.history, read.value().layout, claim);
     return std::move(read.value().read);
   };
-  const std::string program = claim.model == program_model ? settings.text("model-program") : "";
+  const std::string program = claim.model == program_model ? request.model_program() : "";
   const InferenceFilter suits =
       inferences_for(claim.model, claim.isolation ? claim.isolation->asked : "", program, Duration::max());
   bool has_withheld = false;
@@ -170,22 +169,22 @@ Result<ReadResult> read_all(const std::vector<std::string>& paths, const ReadOpt
 
 }  // namespace
 
-int verify_command(const Settings& settings, Console& console) {
-  const auto paths = history_paths(settings);
+int verify_command(const Request& request, Console& console) {
+  const auto paths = history_paths(request);
   if (!paths) return fail(paths.error(), console);
-  const std::string& certificate_path = settings.arguments().back();
+  const std::string& certificate_path = request.arguments.back();
   const auto text = read_file(certificate_path);
   if (!text) return fail(text.error(), console);
   const auto certificate = parse_certificate(text.value(), certificate_path);
   if (!certificate) return fail(certificate.error(), console);
-  auto options = history_options(settings, certificate.value().read_with);
+  auto options = history_options(request, certificate.value().read_with);
   if (!options) return fail(options.error(), console);
-  auto read = read_all(paths.value(), options.value(), certificate.value(), settings);
+  auto read = read_all(paths.value(), options.value(), certificate.value(), request);
   // The history may have been converted since.
-  if (const auto plain = history_options(settings); !read && !certificate.value().read_with.is_null()) {
+  if (const auto plain = history_options(request); !read && !certificate.value().read_with.is_null()) {
     options = plain;
-    read = read_all(paths.value(), options.value(), certificate.value(), settings);
-  } else if (!certificate.value().read_with.is_null() && certificate.value().read_with != reading_of(settings)) {
+    read = read_all(paths.value(), options.value(), certificate.value(), request);
+  } else if (!certificate.value().read_with.is_null() && certificate.value().read_with != reading_of(request)) {
     console.note("read as the certificate says: " + escape_controls(to_json(certificate.value().read_with)));
   }
   if (!read) return fail(read.error(), console);
@@ -195,12 +194,12 @@ int verify_command(const Settings& settings, Console& console) {
     // The certificate is about one object, whose values are the pairs themselves.
     ReadOptions of_pairs = options.value();
     of_pairs.fields.push_back({"key", "key"});
-    read = read_all(paths.value(), of_pairs, certificate.value(), settings);
+    read = read_all(paths.value(), of_pairs, certificate.value(), request);
     if (!read) return fail(read.error(), console);
   }
   const History& history = read.value().history;
   const Certificate& claim = certificate.value();
-  const auto verification = verify_as_asked(history, claim, settings);
+  const auto verification = verify_as_asked(history, claim, request);
   if (!verification) return fail(verification.error(), console);
   Verification found = verification.value();
   if (found.outcome == Verification::Outcome::confirmed) found.reason += nil_read_proviso(history, claim);

@@ -26,7 +26,7 @@ int main(int argc, char** argv) {
                                simulator_feature(),
                                campaign_feature(),
                                setup_feature(),
-                               deployment_feature(),
                                suite_feature(),
+                               deployment_feature(),
                            });
 }

@@ -28,8 +28,8 @@ std::vector<std::string> groups_for_images(const runner::RunConfig& config) {
   return groups;
 }
 
-bool preset_prefers_images(const Settings& given, const runner::RunConfig& config) {
-  if (const auto value = parse_json(given.text("aim")); value) {
+bool preset_prefers_images(const Request& given, const runner::RunConfig& config) {
+  if (const auto value = parse_json(given.aim()); value) {
     const Aim aim = aim_from_value(value.value()).value();
     if (!aim.on.get("call").is_null()) return false;
     if (aim.fault == "power") return true;
@@ -39,40 +39,40 @@ bool preset_prefers_images(const Settings& given, const runner::RunConfig& confi
   return !(faults.has("disk") || faults.has("crash")) || Rng(config.seed).fork("disk mechanism").chance(0.5);
 }
 
-std::optional<Settings> with_images(Settings settings, const runner::RunConfig& config) {
-  const bool is_open = !settings.nemesis_parameter("power", "mechanism") && config.system.placement.is_this_machine;
+std::optional<Request> with_images(Request asked, const runner::RunConfig& config) {
+  const bool is_open = asked.fault_key("power.mechanism").empty() && config.system.placement.is_this_machine;
   if (!is_open || !config.faults.has("power")) return std::nullopt;
-  if (settings.given("preset")) {
-    if (!preset_prefers_images(settings, config)) return std::nullopt;
-    settings.set("nemesis", join(groups_for_images(config), ","));
+  if (asked.preset.is_given()) {
+    if (!preset_prefers_images(asked, config)) return std::nullopt;
+    asked.nemesis.set(groups_for_images(config));
   }
   if (!live::disk_images_work()) return std::nullopt;
-  settings.set_nemesis_parameter("power.mechanism", "image");
-  return settings;
+  asked.fault_keys["power.mechanism"] = "image";
+  return asked;
 }
 
 // Power losses that the user has named stay, so that their failure decides the result.
-std::optional<Settings> without_power_losses(Settings settings, const runner::RunConfig& config) {
-  const bool has_preset = settings.given("preset");
+std::optional<Request> without_power_losses(Request asked, const runner::RunConfig& config) {
+  const bool has_preset = asked.preset.is_given();
   if (config.faults.schedule && !has_preset) return std::nullopt;
-  const bool drops_power = has_preset && !settings.given("nemesis");
+  const bool drops_power = has_preset && !asked.nemesis.is_given();
   if (drops_power) {
-    std::vector<std::string> without = settings.list("without");
+    std::vector<std::string> without = asked.without();
     without.insert(without.end(), {"power", "slow-sync"});
-    settings.set("without", join(without, ","));
+    asked.without.set(without);
   }
   const bool may_crash = drops_power || config.faults.has("crash");
-  const bool keeps_disks = may_crash && !settings.nemesis_parameter("crash", "disk");
-  if (keeps_disks) settings.set_nemesis_parameter("crash.disk", "keep");
-  return drops_power || keeps_disks ? std::optional(std::move(settings)) : std::nullopt;
+  const bool keeps_disks = may_crash && asked.fault_key("crash.disk").empty();
+  if (keeps_disks) asked.fault_keys["crash.disk"] = "keep";
+  return drops_power || keeps_disks ? std::optional(std::move(asked)) : std::nullopt;
 }
 
 }  // namespace
 
-std::vector<Settings> settings_for_unseen_writes(const Settings& given, const runner::RunConfig& config) {
-  std::vector<Settings> choices;
-  if (auto settings = with_images(given, config)) choices.push_back(std::move(*settings));
-  if (auto settings = without_power_losses(given, config)) choices.push_back(std::move(*settings));
+std::vector<Request> requests_for_unseen_writes(const Request& given, const runner::RunConfig& config) {
+  std::vector<Request> choices;
+  if (auto asked = with_images(given, config)) choices.push_back(std::move(*asked));
+  if (auto asked = without_power_losses(given, config)) choices.push_back(std::move(*asked));
   return choices;
 }
 

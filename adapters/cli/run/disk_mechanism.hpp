@@ -7,12 +7,12 @@
 
 #include <vector>
 
-#include "adapters/options/settings.hpp"
+#include "adapters/options/request.hpp"
 #include "adapters/run/run_config.hpp"
 
 namespace faultline::cli {
 
-// Settings to try instead of `given`, the best first. `config` was made of `given`. Some may turn out to be impossible.
-std::vector<Settings> settings_for_unseen_writes(const Settings& given, const runner::RunConfig& config);
+// Requests to try instead of `given`, the best first. `config` was made of `given`. Some may turn out to be impossible.
+std::vector<Request> requests_for_unseen_writes(const Request& given, const runner::RunConfig& config);
 
 }  // namespace faultline::cli

@@ -10,13 +10,10 @@
 #include "adapters/options/units.hpp"
 #include "adapters/run/missing_faults.hpp"
 #include "adapters/run/runner.hpp"
-#include "adapters/run/schedule_file.hpp"
 #include "check/judge.hpp"
 #include "commands.hpp"
-#include "configure.hpp"
 #include "disk_mechanism.hpp"
 #include "features.hpp"
-#include "targets/targets.hpp"
 
 namespace faultline::cli {
 namespace {
@@ -56,12 +53,9 @@ struct PreparedRun {
   runner::RunPlan plan;
 };
 
-Result<PreparedRun> prepare(const Settings& settings, const Schedule* schedule, Console& console) {
-  auto config = configure_run(settings, schedule, console);
+Result<PreparedRun> prepare(const Request& asked, const Schedule* schedule, Console& console) {
+  auto config = resolve(asked, console, schedule);
   if (!config) return config.error();
-  for (const FeatureHooks* hooks : feature_hooks()) {
-    if (const auto completed = hooks->complete_schedule(config.value())) return prepare(settings, &*completed, console);
-  }
   auto plan = runner::prepare_run(config.value(), console);
   if (!plan) return plan.error();
   return PreparedRun{std::move(config).value(), std::move(plan).value()};
@@ -78,11 +72,11 @@ void note_missing_images(runner::RunConfig first, runner::FaultConfig& second) {
 }
 
 // How a system writes shows only once it runs. If its power losses cannot work as configured, the run starts anew.
-Result<runner::FinishedRun> execute(const PreparedRun& first, const Settings& settings, const Schedule* schedule,
+Result<runner::FinishedRun> execute(const PreparedRun& first, const Request& asked, const Schedule* schedule,
                                     Console& console, const runner::OnMissingFaults& on_missing_faults) {
   std::optional<PreparedRun> second;
   const auto choose_anew = [&](const std::string& reason) {
-    for (const Settings& choice : settings_for_unseen_writes(settings, first.config)) {
+    for (const Request& choice : requests_for_unseen_writes(asked, first.config)) {
       auto prepared = prepare(choice, schedule, console);
       if (!prepared) continue;
       second = std::move(prepared).value();
@@ -104,75 +98,54 @@ Result<runner::FinishedRun> execute(const PreparedRun& first, const Settings& se
   return runner::execute_run(second->config, second->plan, console, {}, on_missing_faults);
 }
 
-Settings without_faults(Settings settings, const runner::FaultConfig& faults, const std::vector<TestGoal>& missing) {
-  const bool has_preset = settings.given("preset");
-  std::vector<std::string> groups = has_preset ? settings.list("without") : faults.packages;
+Request without_faults(Request asked, const runner::FaultConfig& faults, const std::vector<TestGoal>& missing) {
+  const bool has_preset = asked.preset.is_given();
+  std::vector<std::string> groups = has_preset ? asked.without() : faults.packages;
   for (const TestGoal& fault : missing) {
     std::erase(groups, fault.name);
     if (has_preset) groups.push_back(fault.name);
   }
   if (has_preset) {
-    settings.set("without", join(groups, ","));
-    return settings;
+    asked.without.set(groups);
+    return asked;
   }
-  settings.set("nemesis", join(groups, ","));
-  if (!settings.given("require-faults")) settings.set("require-faults", "none");
-  return settings;
+  asked.nemesis.set(groups);
+  if (!asked.require_faults.is_given()) asked.require_faults.set("none");
+  return asked;
 }
 
 // What remote hosts can do shows only once they are reached. If they lack a fault that nobody has named, the run starts anew.
-Result<runner::FinishedRun> execute_on_hosts(const PreparedRun& first, const Settings& settings,
-                                             const Schedule* schedule, Console& console) {
+Result<runner::FinishedRun> execute_on_hosts(const PreparedRun& first, const Request& asked, const Schedule* schedule,
+                                             Console& console) {
   std::vector<TestGoal> missing;
-  auto run = execute(first, settings, schedule, console, [&](const auto& faults) { missing = faults; });
+  auto run = execute(first, asked, schedule, console, [&](const auto& faults) { missing = faults; });
   if (missing.empty()) return run;
-  const Settings fewer = without_faults(settings, first.config.faults, missing);
+  const Request fewer = without_faults(asked, first.config.faults, missing);
   auto second = prepare(fewer, schedule, console);
   if (!second) return run;
   console.note(harmless_line(run.error().message) + "; starting again without what the hosts lack");
-  const auto starts = confirm_run(second.value().config, settings.flag("yes"), console);
+  const auto starts = consent().ask(second.value().config, asked.yes(), console);
   if (!starts) return starts.error();
   second.value().config.faults.missing = std::move(missing);
   return execute(second.value(), fewer, schedule, console, {});
 }
 
-int run_and_print(Settings settings, const Schedule* schedule, Console& console, const Afterword& afterword) {
-  settings.set("seed", std::to_string(settings.given("seed") ? settings.number("seed") : random_seed()));
-  const auto prepared = prepare(settings, schedule, console);
+}  // namespace
+
+int run_and_print(Request asked, Console& console, const Schedule* schedule, const Afterword& afterword) {
+  asked.seed.set(asked.seed.maybe().value_or(random_seed()));
+  const auto prepared = prepare(asked, schedule, console);
   if (!prepared) return fail(prepared.error(), console);
   const runner::RunConfig& config = prepared.value().config;
-  const auto starts = confirm_run(config, settings.flag("yes"), console);
+  const auto starts = consent().ask(config, asked.yes(), console);
   if (!starts) return fail(starts.error(), console);
   if (!starts.value()) return 0;
-  const PageOpener opener(settings.flag("open"));
-  const auto run = execute_on_hosts(prepared.value(), settings, schedule, console);
+  const PageOpener opener(asked.open());
+  const auto run = execute_on_hosts(prepared.value(), asked, schedule, console);
   const int code = run ? print_run(run.value(), opener, console, afterword) : fail(run.error(), console);
   return config.is_deterministic && interrupts() > 0 && code != invalid_exit ? interrupted_exit : code;
 }
 
-}  // namespace
-
-int run_command(Settings settings, Console& console) { return run_and_tell(std::move(settings), console, {}); }
-
-int run_and_tell(Settings settings, Console& console, const Afterword& afterword) {
-  if (!settings.given("schedule")) return run_and_print(std::move(settings), nullptr, console, afterword);
-  if (auto present = require_features(settings); !present) return fail(present.error(), console);
-  const auto schedule = runner::read_schedule(schedule_path(settings), known_nodes(settings));
-  if (!schedule) return fail(schedule.error(), console);
-  auto named = settings.list("nemesis");
-  std::erase(named, "none");
-  if (settings.given("nemesis") && !std::ranges::is_permutation(named, runner::packages_of(schedule.value()))) {
-    return fail(
-        Error::bad_input(fmt::format("--nemesis {} cannot be used with --schedule, which lists all faults of a run",
-                                     settings.text("nemesis")),
-                         "remove one of them"),
-        console);
-  }
-  return run_and_print(std::move(settings), &schedule.value(), console, afterword);
-}
-
-int run_schedule(Settings settings, const Schedule& schedule, Console& console, const Afterword& afterword) {
-  return run_and_print(std::move(settings), &schedule, console, afterword);
-}
+int run_command(const Request& asked, Console& console) { return run_and_print(asked, console, nullptr); }
 
 }  // namespace faultline::cli

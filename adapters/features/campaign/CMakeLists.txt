@@ -1,6 +1,6 @@
 faultline_room(campaign WAITS SOURCES_FROM . ledger DEPENDS options reports platform live
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
-faultline_room(triage ASIO WAITS DIR triage SOURCES_FROM . rules bundle DEPENDS campaign runner
+faultline_room(triage ASIO WAITS DIR triage SOURCES_FROM . rules bundle DEPENDS campaign cli_run
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
 faultline_room(campaign_commands FEATURE ASIO WAITS DIR commands SOURCES_FROM . recorded reproduce DEPENDS cli_run triage sim guest
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)

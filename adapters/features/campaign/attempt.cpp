@@ -6,7 +6,7 @@
 
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 
 namespace faultline::campaign {
 namespace {

@@ -3,26 +3,26 @@
 #include <fmt/format.h>
 #include <faultline/live/containers.hpp>
 
-#include "adapters/cli/run/feature_hooks.hpp"
+#include "adapters/configure/supplies.hpp"
 
 namespace faultline::cli {
 namespace {
 
 namespace containers = live::containers;
 
-Result<containers::ContainerOptions> containers_of(const Settings& settings, const systems::Description& system) {
+Result<containers::ContainerOptions> containers_of(const Request& asked, const systems::Description& system) {
   const systems::NodeDescription& node = system.node;
   containers::ContainerOptions options{.runtime = node.runtime, .compose = node.compose};
-  if (settings.given("compose")) options.compose = std::filesystem::absolute(settings.text("compose"));
+  if (asked.compose.is_given()) options.compose = std::filesystem::absolute(asked.compose());
   options.compose = options.compose.lexically_normal();
   auto numbers = node.port_numbers;
   if (options.compose.empty()) {
     std::set<std::string> seen;  // without {index} it is one
-    for (std::size_t n = 1; n <= settings.number("nodes") && seen.insert(container_of(system, n)).second; ++n)
+    for (std::size_t n = 1; n <= asked.nodes() && seen.insert(container_of(system, n)).second; ++n)
       options.nodes.push_back({fmt::format("n{}", n), container_of(system, n)});
   } else {
     const auto services = containers::node_services(
-        options.compose, settings.given("nodes-of") ? settings.list("nodes-of") : node.services, node.runtime);
+        options.compose, asked.nodes_of.is_given() ? asked.nodes_of() : node.services, node.runtime);
     if (!services) return services.error();
     options.nodes = containers::nodes_of(services.value().nodes, /*guess_ports=*/!numbers.contains("client"));
   }
@@ -39,44 +39,34 @@ Result<containers::ContainerOptions> containers_of(const Settings& settings, con
   return options;
 }
 
-struct ContainerHooks final : FeatureHooks {
-  Result<void> place_nodes(const Settings& settings, Described& described) const override {
-    const auto found = containers_of(settings, described.system);
-    if (!found) return found.error();
-    runner::Placement& placement = described.placement;
-    placement = {.name = "containers",
-                 .has_own_network = true,
-                 .can_supervise_disks = false,
-                 .exists_once = found.value().compose.empty()};
-    for (const auto& node : found.value().nodes) placement.nodes.push_back(node.name);
-    placement.make_machines = [found = found.value()](const live::TargetOptions& run) {
-      containers::ContainerOptions options = found;
-      options.run_directory = run.run_directory;
-      options.images = run.disks.images;
-      return containers::make_machines(std::move(options));
-    };
-    return {};
-  }
-
-  Result<void> settle_target(Settings& settings, const Described* described) const override {
-    if (described == nullptr || described->placement.is_default()) return {};
-    const std::size_t nodes = described->placement.nodes.size();
-    if (settings.given("nodes") && settings.number("nodes") != nodes)
-      return Error::bad_input(fmt::format("--nodes {}: there are {} containers", settings.number("nodes"), nodes),
-                              "remove --nodes");
-    if (settings.text("network") == "proxy")
-      return Error::bad_input("--network proxy: containers have a network of their own", "remove it");
-    settings.set("nodes", std::to_string(nodes));
-    if (settings.given("compose"))
-      settings.set("compose", std::filesystem::absolute(settings.text("compose")).lexically_normal());
-    if (std::ranges::count(settings.list("nemesis"), "power") > 0)
-      settings.set_nemesis_parameter("power.mechanism", "image");
-    return {};
-  }
-};
+Result<PlacedNodes> place_in_containers(const Request& asked, const TestedSystem& system, const Schedule* /*schedule*/,
+                                        Progress& /*console*/) {
+  const auto found = containers_of(asked, *system.description);
+  if (!found) return found.error();
+  const std::size_t count = found.value().nodes.size();
+  if (asked.nodes.is_given() && asked.nodes() != count)
+    return Error::bad_input(fmt::format("--nodes {}: there are {} containers", asked.nodes(), count), "remove --nodes");
+  if (asked.network() == "proxy")
+    return Error::bad_input("--network proxy: containers have a network of their own", "remove it");
+  runner::Placement placement{.name = "containers",
+                              .has_own_network = true,
+                              .can_supervise_disks = false,
+                              .exists_once = found.value().compose.empty()};
+  for (const auto& node : found.value().nodes) placement.nodes.push_back(node.name);
+  placement.make_machines = [found = found.value()](const live::TargetOptions& run) {
+    containers::ContainerOptions options = found;
+    options.run_directory = run.run_directory;
+    options.images = run.disks.images;
+    return containers::make_machines(std::move(options));
+  };
+  const auto compose = asked.compose.is_given() ? asked.compose.with(found.value().compose) : asked.compose;
+  return PlacedNodes{.placement = placement, .count = count, .options = {compose, asked.nodes_of}};
+}
 
 }  // namespace
 
-Feature containers_feature() { return {.name = "containers", .hooks = std::make_shared<ContainerHooks>()}; }
+Feature containers_feature() {
+  return {.name = "containers", .supplies = std::make_shared<Supplies>(Supplies{.place = place_in_containers})};
+}
 
 }  // namespace faultline::cli

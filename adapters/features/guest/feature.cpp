@@ -1,7 +1,6 @@
 #include "feature.hpp"
 
-#include "adapters/cli/run/configure.hpp"
-#include "adapters/cli/run/feature_hooks.hpp"
+#include "adapters/configure/supplies.hpp"
 #include "adapters/run/extension.hpp"
 #include "guest.hpp"
 #include "guest_options.hpp"
@@ -53,22 +52,16 @@ struct RunInGuest final : runner::RunExtension {
   deterministic::GuestRun guest;
 };
 
-struct GuestHooks final : FeatureHooks {
-  Result<void> settle_options(RunRequest& request) const override {
-    if (request.settings.flag("deterministic")) deterministic::ask_launcher_for_guest();
-    return {};
-  }
-
-  Result<void> finish(RunRequest& request, RunConfig& config) const override {
-    if (!config.is_deterministic) return {};
-    if (auto settled = settle_deterministic(request.settings, config); !settled) return settled;
-    drop_fault_keys(request.settings);
-    const auto extension = std::make_shared<RunInGuest>();
-    extension->guest = guest_run_of(request.settings, config);
-    config.extensions.push_back(extension);
-    return {};
-  }
-};
+Result<RunElsewhere> run_deterministically(const Request& asked, const Request& stored, const RunConfig& config) {
+  deterministic::ask_launcher_for_guest();
+  const auto faults = faults_of_guest(asked, stored, config);
+  if (!faults) return faults.error();
+  Request request = stored.including(faults.value().options);
+  request.fault_keys = faults.value().keys;
+  const auto extension = std::make_shared<RunInGuest>();
+  extension->guest = guest_run_of(std::move(request), config);
+  return RunElsewhere{faults.value(), extension};
+}
 
 std::optional<int> run_as_guest_init(int argc, char** argv) {
   return deterministic::is_guest_init(argc, argv) ? std::optional(deterministic::guest_main()) : std::nullopt;
@@ -77,7 +70,9 @@ std::optional<int> run_as_guest_init(int argc, char** argv) {
 }  // namespace
 
 Feature guest_feature() {
-  return {.name = "guest", .hooks = std::make_shared<GuestHooks>(), .start = run_as_guest_init};
+  return {.name = "guest",
+          .supplies = std::make_shared<Supplies>(Supplies{.execute = run_deterministically}),
+          .start = run_as_guest_init};
 }
 
 }  // namespace faultline::cli

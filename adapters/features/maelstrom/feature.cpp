@@ -2,8 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "adapters/cli/run/feature_hooks.hpp"
-#include "adapters/options/catalogue.hpp"
+#include "adapters/configure/supplies.hpp"
 #include "adapters/run/extension.hpp"
 #include "adapters/run/parts/parts.hpp"
 #include "figures.hpp"
@@ -12,47 +11,32 @@
 namespace faultline::cli {
 namespace {
 
-bool tests_maelstrom_nodes(const Settings& settings) {
-  return !settings.is_described() && settings.text("target") == maelstrom_row.facts.name;
-}
-
-// Sets the target's defaults. Bad input: an option that it cannot take, or one of its own with another target.
-Result<void> settle_maelstrom(Settings& settings) {
-  if (!tests_maelstrom_nodes(settings)) {
-    if (!settings.given("maelstrom")) return {};
-    return Error::bad_input("--maelstrom and --set maelstrom.NAME require --target maelstrom", "remove them");
+Result<Request> defaults_of_maelstrom(const Request& asked, const WorkloadInfo& workload, std::size_t nodes) {
+  for (const Option& option : OptionList{asked.inventory, asked.upgrade_to, asked.value_size, asked.deterministic}) {
+    if (option.is_asked_for())
+      return Error::bad_input(fmt::format("--{} cannot be used with --target maelstrom", option.name()), "remove it");
   }
-  for (const char* name : option_names("endpoints", "inventory", "upgrade-to", "value-size", "deterministic")) {
-    if (settings.given(name) && settings.text(name) != "false")
-      return Error::bad_input(fmt::format("--{} cannot be used with --target maelstrom", name), "remove it");
-  }
-  if (settings.text("network") != "auto")
+  if (asked.network.is_chosen())
     return Error::bad_input("--network cannot be used with --target maelstrom, whose nodes have no sockets",
                             "remove it");
-  if (!settings.given("binary"))
-    return Error::bad_input("the program of the nodes is missing", "name it: --bin ./node");
-  const auto options = maelstrom::read_options(settings.list("maelstrom"));
+  if (!asked.binary.is_given()) return Error::bad_input("the program of the nodes is missing", "name it: --bin ./node");
+  const auto options = maelstrom::read_options(asked.maelstrom());
   if (!options) return options.error();
 
-  const auto set_default = [&](OptionName name, std::string text) {
-    if (!settings.given(name)) settings.set(name, std::move(text));
-  };
-  set_default("workload", "lin-kv");
-  set_default("rate", "100/s");
-  set_default("concurrency", std::to_string(2 * settings.number("nodes")));
+  Request defaults;
+  defaults.rate.set("100/s");
+  defaults.concurrency.set(2 * nodes);
   // Most of these programs keep their state in memory, so they are killed only if the user asks for it.
-  set_default("nemesis", settings.number("nodes") > 1 ? "partition,pause" : "pause");
-  const WorkloadInfo workload = find_workload(settings.text("workload")).value();
+  defaults.nemesis.set(nodes > 1 ? "partition,pause" : "pause");
   if (workload.name == "lin-kv") {
-    const Duration timeout = std::max<Duration>(std::chrono::seconds(1), 10 * options.value().latency.mean);
-    set_default("operation-timeout", fmt::format("{}ms", timeout / std::chrono::milliseconds(1)));
-    set_default("keys", "3");
+    defaults.operation_timeout.set(std::max<Duration>(std::chrono::seconds(1), 10 * options.value().latency.mean));
+    defaults.keys.set(3);
   }
   if (only_converges(workload)) {
-    set_default("consistency", "eventual");
-    set_default("recovers-within", "10s");
+    defaults.consistency.set("eventual");
+    defaults.recovers_within.set("10s");
   }
-  return {};
+  return defaults;
 }
 
 struct MaelstromRun final : runner::RunExtension {
@@ -73,42 +57,36 @@ struct MaelstromRun final : runner::RunExtension {
   std::optional<double> availability;
 };
 
-struct MaelstromHooks final : FeatureHooks {
-  Result<void> settle_target(Settings& settings, const Described* /*described*/) const override {
-    return settle_maelstrom(settings);
-  }
-
-  void read_options(const Settings& settings, runner::RunConfig& config) const override {
-    const auto read = maelstrom::read_options(settings.list("maelstrom"));
-    if (!tests_maelstrom_nodes(settings) || !read) return;
-    const maelstrom::Options& options = read.value();
-    runner::SystemConfig& system = config.system;
-    system.reads.clear();
-    system.first_node = options.first_node;
-    system.message_names = options.message_names;
-    system.placement.has_own_network = true;
-    // The workloads with one key are those of gossip.
-    system.is_leaderless = !config.workload.only_key.empty();
-    system.make_target = [options](const runner::RunConfig& run, live::TargetOptions asked) {
-      return maelstrom::make_target(std::move(asked), options, run.workload, run.seed);
-    };
-    config.make_workload = [limits = options.limits](const WorkloadInfo& workload, const WorkloadOptions& asked) {
-      return is_of_maelstrom(workload) ? make_maelstrom_workload(workload, asked, limits)
-                                       : make_workload(workload.name, asked);
-    };
-    // Maelstrom's network never repeats a message, and programs rely on that.
-    for (const char* group : {"packet", "frames"}) config.faults.pinned.try_emplace({group, "duplicate"}, "no");
-    const auto extension = std::make_shared<MaelstromRun>();
-    extension->availability = options.availability;
-    config.extensions.push_back(extension);
-  }
-};
+TargetParts parts_of_maelstrom(const Request& stored, const WorkloadInfo& workload) {
+  const auto read = maelstrom::read_options(stored.maelstrom());
+  if (!read) return {};
+  const maelstrom::Options& options = read.value();
+  const auto extension = std::make_shared<MaelstromRun>();
+  extension->availability = options.availability;
+  const auto target = [options](const runner::RunConfig& run, live::TargetOptions asked) {
+    return maelstrom::make_target(std::move(asked), options, run.workload, run.seed);
+  };
+  const auto clients = [limits = options.limits](const WorkloadInfo& info, const WorkloadOptions& asked) {
+    return is_of_maelstrom(info) ? make_maelstrom_workload(info, asked, limits) : make_workload(info.name, asked);
+  };
+  return {.make_target = target,
+          .make_workload = clients,
+          .first_node = options.first_node,
+          .is_leaderless = !workload.only_key.empty(),  // The workloads with one key are those of gossip.
+          .message_names = options.message_names,
+          .has_sockets = false,
+          // Maelstrom's network never repeats a message, and programs rely on that.
+          .pinned = {{{"packet", "duplicate"}, "no"}, {{"frames", "duplicate"}, "no"}},
+          .extension = extension};
+}
 
 }  // namespace
 
 Feature maelstrom_feature() {
-  return {
-      .name = "maelstrom", .commands = {{"maelstrom", maelstrom_command}}, .hooks = std::make_shared<MaelstromHooks>()};
+  const Supplies supplies{.target_defaults = defaults_of_maelstrom, .target_parts = parts_of_maelstrom};
+  return {.name = "maelstrom",
+          .commands = {{"maelstrom", maelstrom_command}},
+          .supplies = std::make_shared<Supplies>(supplies)};
 }
 
 }  // namespace faultline::cli

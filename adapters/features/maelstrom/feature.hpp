@@ -8,6 +8,6 @@ namespace faultline::cli {
 Feature maelstrom_feature();
 
 // Takes Maelstrom's own command line.
-int maelstrom_command(const Settings& settings, Console& console);
+int maelstrom_command(const Request& asked, Console& console);
 
 }  // namespace faultline::cli

@@ -1,23 +1,26 @@
 #include "feature.hpp"
 
-#include "adapters/cli/run/feature_hooks.hpp"
-#include "adapters/options/catalogue.hpp"
+#include "adapters/configure/supplies.hpp"
 #include "target.hpp"
 
 namespace faultline::cli {
 namespace {
 
-struct RedisHooks final : FeatureHooks {
-  void read_options(const Settings& /*settings*/, runner::RunConfig& config) const override {
-    if (config.system.row->facts.name != redis_row.facts.name) return;
-    config.system.make_target = [](const runner::RunConfig& /*run*/, live::TargetOptions options) {
-      return redis::make_target(std::move(options));
-    };
-  }
-};
+Result<Request> defaults_of_redis(const Request& asked, const WorkloadInfo& /*workload*/, std::size_t /*nodes*/) {
+  return Request().including({asked.nemesis.with("kill,pause")});
+}
+
+TargetParts parts_of_redis(const Request& /*stored*/, const WorkloadInfo& /*workload*/) {
+  return {[](const runner::RunConfig& /*run*/, live::TargetOptions options) {
+    return redis::make_target(std::move(options));
+  }};
+}
 
 }  // namespace
 
-Feature redis_feature() { return {.name = "redis", .hooks = std::make_shared<RedisHooks>()}; }
+Feature redis_feature() {
+  const Supplies supplies{.target_defaults = defaults_of_redis, .target_parts = parts_of_redis};
+  return {.name = "redis", .supplies = std::make_shared<Supplies>(supplies)};
+}
 
 }  // namespace faultline::cli

@@ -7,6 +7,6 @@ namespace faultline::cli {
 
 Feature serve_feature();
 
-int serve_command(const Settings& settings, Console& console);
+int serve_command(const Request& asked, Console& console);
 
 }  // namespace faultline::cli

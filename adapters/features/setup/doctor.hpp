@@ -16,17 +16,11 @@ struct Ability {
 int print_abilities(const std::vector<Ability>& abilities, Console& console);
 int print_healed(const Result<live::HealedLeftovers>& healed, Console& console);
 
+// A few messages as they are read, what cannot be read, and the fields that seem to be misread. The feature `suite`
+// supplies it for a target that is set up with --messages, in a thread of its client network.
 struct MessageExamination {
   std::vector<systems::Finding> findings;
   bool has_read_any = false;
-};
-
-// The feature `suite` implements this.
-struct MessagePort {
-  virtual ~MessagePort() = default;
-  // A few messages as they are read, what cannot be read, and the fields that seem to be misread.
-  // REQUIRES: the target is set up with --messages, and the thread is in its client network.
-  virtual MessageExamination examine_messages(live::Target& target) const = 0;
 };
 
 }  // namespace faultline::cli

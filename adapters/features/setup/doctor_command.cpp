@@ -133,13 +133,13 @@ int print_healed(const Result<live::HealedLeftovers>& healed, Console& console) 
   return healed.value().remaining.empty() ? 0 : harness_exit;
 }
 
-int doctor_command(const Settings& settings, Console& console) {
-  if (auto present = require_features(settings); !present) return fail(present.error(), console);
-  if (settings.is_described() && !settings.flag("heal")) return doctor_system(settings, console);
-  if (settings.given("compose") || settings.flag("check-client"))
+int doctor_command(const Request& asked, Console& console) {
+  if (auto present = require_features(asked); !present) return fail(present.error(), console);
+  if (asked.is_described() && !asked.heal()) return doctor_system(asked, console);
+  if (asked.compose.is_given() || asked.check_client())
     return fail(Error::bad_input("--compose and --check-client require a description", "name it with --system"),
                 console);
-  if (settings.flag("heal")) return print_healed(live::heal_leftovers(), console);
+  if (asked.heal()) return print_healed(live::heal_leftovers(), console);
   std::vector<Ability> abilities = target_abilities();
   abilities.insert(abilities.end(),
                    {namespaces_ability(), nfqueue_ability(), proxy_ability(), clocks_ability(), disks_ability(),

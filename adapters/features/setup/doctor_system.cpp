@@ -8,9 +8,7 @@
 
 #include <thread>
 
-#include "adapters/cli/run/configure.hpp"
 #include "adapters/cli/run/features.hpp"
-#include "adapters/cli/targets/described.hpp"
 #include "adapters/options/choices.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/spelling.hpp"
@@ -27,13 +25,15 @@ namespace {
 
 using systems::Finding;
 
-Result<runner::RunConfig> as_run(const Settings& doctor, const std::string& nemesis, Console& console) {
-  Settings run = Settings::parse(*find_verb("run"), {"--seed", "0", "--nemesis", nemesis}).value();
-  for (const OptionSpec& option : find_verb("run")->options) {
-    if (doctor.given(option.name)) run.set(option.name, doctor.text(option.name));
+Result<runner::RunConfig> as_run(const Request& doctor, const std::string& nemesis, Console& console) {
+  Request run;
+  for (const OptionSpec& row : run.verb->options) {
+    if (doctor[row.name].is_given()) run[row.name].set(doctor[row.name].text());
   }
-  for (const auto& [name, value] : doctor.parameters()) run.set_parameter(name, value);
-  return configure_run(std::move(run), nullptr, console);
+  run.seed.set(0);
+  run.nemesis.set(nemesis);
+  run.parameters = doctor.parameters;
+  return resolve(run, console);
 }
 
 bool is_wrong(const std::vector<Finding>& findings) {
@@ -65,7 +65,7 @@ Result<void> with_started(const runner::RunConfig& run, const std::filesystem::p
 }
 
 // Whether a power loss can be played shows only with daemons whose disks are supervised from their start.
-void try_power(const Settings& doctor, const std::filesystem::path& logs, Examination& exam, Console& console) {
+void try_power(const Request& doctor, const std::filesystem::path& logs, Examination& exam, Console& console) {
   const auto run = as_run(doctor, "power", console);
   if (!run || !run.value().system.placement.can_supervise_disks || !runner::refuse_impossible(run.value())) return;
   std::optional<Finding> failed;
@@ -101,7 +101,7 @@ void try_power(const Settings& doctor, const std::filesystem::path& logs, Examin
 }
 
 // Starts each later version on the data of the one before it.
-void try_upgrade(const Settings& doctor, const std::filesystem::path& logs, Examination& exam, Console& console) {
+void try_upgrade(const Request& doctor, const std::filesystem::path& logs, Examination& exam, Console& console) {
   const auto run = as_run(doctor, "upgrade", console);
   if (!run || !runner::refuse_impossible(run.value()) || exam.unavailable.contains("upgrade")) return;
   Result<Value> upgraded = Value();
@@ -120,15 +120,15 @@ void try_upgrade(const Settings& doctor, const std::filesystem::path& logs, Exam
 
 // Only a cluster whose traffic passes the gate from its start shows its messages.
 void try_messages(runner::RunConfig run, const std::filesystem::path& logs, Examination& exam, Console& console) {
-  const auto* const reader = find_port<MessagePort>();
-  if (reader == nullptr) return;
+  const auto examine_messages = supplies_of("suite").examine_messages;
+  if (examine_messages == nullptr) return;
   run.check.reads_messages = true;
   const systems::Description& system = *run.system.description;
   if (run.system.nodes < 2 || system.node.is_leaderless || !system.messages.is_read || !runner::check_mechanisms(run))
     return;
   const auto up = with_started(run, logs, console, [&](live::Target& target) {
     systems::make_one_write(target);  // A leader need not write an entry of its own.
-    const auto [findings, has_read_any] = reader->examine_messages(target);
+    const auto [findings, has_read_any] = examine_messages(target);
     exam.reads_messages = has_read_any;
     std::ranges::copy(findings, std::back_inserter(exam.findings));
   });
@@ -139,7 +139,7 @@ void try_messages(runner::RunConfig run, const std::filesystem::path& logs, Exam
 }
 
 // What a run with each package would be told: before it starts, by the machines, and by the trials.
-std::vector<Finding> available_faults(const Settings& doctor, const Examination& exam, Console& console) {
+std::vector<Finding> available_faults(const Request& doctor, const Examination& exam, Console& console) {
   std::vector<Finding> findings;
   std::vector<std::string> available;
   const auto& unavailable = exam.unavailable;
@@ -202,17 +202,15 @@ Finding examine_model(const runner::RunConfig& run, live::Target& target) {
   return examine_properties(run.check.model_program, history.value(), checked.value().verdict);
 }
 
-Examination examine_started(const Settings& doctor, const runner::RunConfig& run, live::Target& target) {
+Examination examine_started(const Request& doctor, const runner::RunConfig& run, live::Target& target) {
   Examination exam{.findings = {{Finding::State::ok,
                                  "start",
                                  join(target.nodes(), ", ") + (target.nodes().size() == 1 ? " is ready" : " are ready"),
                                  {}}}};
   std::ranges::move(systems::examine_client(target), std::back_inserter(exam.findings));
   if (run.proposed && !is_wrong(exam.findings)) exam.findings.push_back(examine_model(run, target));
-  if (doctor.flag("check-client") || doctor.given("endpoints") || interrupts() > 0) return exam;
-  const bool can_cut = doctor.given("inventory") ||
-                       can_cut_links(Settings::parse(*find_verb("run"), {}).value(), *run.system.description);
-  std::ranges::move(systems::examine_nodes(target, can_cut), std::back_inserter(exam.findings));
+  if (doctor.check_client() || doctor.endpoints.is_given() || interrupts() > 0) return exam;
+  std::ranges::move(systems::examine_nodes(target, can_cut_links(run)), std::back_inserter(exam.findings));
   exam.has_broken_nodes = true;
   exam.unavailable = target.unavailable_faults();
   const auto clock =
@@ -221,11 +219,11 @@ Examination examine_started(const Settings& doctor, const runner::RunConfig& run
   return exam;
 }
 
-std::string next_step(const Settings& doctor, const runner::SystemConfig& system, const Examination& exam) {
+std::string next_step(const Request& doctor, const runner::SystemConfig& system, const Examination& exam) {
   if (!exam.has_broken_nodes || is_wrong(exam.findings) || !system.placement.is_default()) return {};
-  const char* const option = doctor.given("system") ? "system" : "target";
-  std::string options = fmt::format("--{} {}", option, shell_word(doctor.text(option)));
-  for (const auto& [name, value] : doctor.parameters()) options += " --set " + shell_word(name + "=" + value);
+  const std::string option = doctor.system.is_given() ? "system" : "target";
+  std::string options = fmt::format("--{} {}", option, shell_word(doctor[option].text()));
+  for (const auto& [name, value] : doctor.parameters) options += " --set " + shell_word(name + "=" + value);
   const std::string hint = suite_hint(*system.description, options, exam.reads_messages);
   if (hint.empty()) return {};
   const bool has_bad_status = std::ranges::any_of(exam.findings, [](const Finding& finding) {
@@ -249,31 +247,30 @@ void print_findings(const std::vector<Finding>& findings, const std::string& foo
 
 }  // namespace
 
-int doctor_system(const Settings& settings, Console& console) {
-  const auto run = as_run(settings, "none", console);
+int doctor_system(const Request& asked, Console& console) {
+  const auto run = as_run(asked, "none", console);
   if (!run) return fail(run.error(), console);
-  if (auto agreed = confirm_run(run.value(), settings.flag("yes"), console); !agreed)
-    return fail(agreed.error(), console);
+  if (auto agreed = consent().ask(run.value(), asked.yes(), console); !agreed) return fail(agreed.error(), console);
   const auto logs = std::filesystem::temp_directory_path() / ("faultline-doctor-" + live::fresh_run_id());
   if (auto possible = runner::refuse_impossible(run.value()); !possible) return fail(possible.error(), console);
   Examination exam;
   const auto up = with_started(run.value(), logs, console,
-                               [&](live::Target& target) { exam = examine_started(settings, run.value(), target); });
+                               [&](live::Target& target) { exam = examine_started(asked, run.value(), target); });
   if (!up) exam.findings = {{Finding::State::wrong, "start", up.error().message, up.error().remedy}};
   if (exam.has_broken_nodes && interrupts() == 0 && !is_wrong(exam.findings))
     try_messages(run.value(), logs / "messages", exam, console);
   if (exam.has_broken_nodes && interrupts() == 0 && !is_wrong(exam.findings))
-    try_upgrade(settings, logs / "upgrade", exam, console);
+    try_upgrade(asked, logs / "upgrade", exam, console);
   const bool has_failed = is_wrong(exam.findings);
   if (exam.has_broken_nodes && interrupts() == 0) {
-    if (!has_failed) try_power(settings, logs / "power", exam, console);
-    std::ranges::move(available_faults(settings, exam, console), std::back_inserter(exam.findings));
+    if (!has_failed) try_power(asked, logs / "power", exam, console);
+    std::ranges::move(available_faults(asked, exam, console), std::back_inserter(exam.findings));
   }
   std::error_code ignored;
   has_failed&& interrupts() == 0 ? console.note("logs: " + logs.string())
                                  : void(std::filesystem::remove_all(logs, ignored));
   if (interrupts() > 0) return 130;
-  print_findings(exam.findings, next_step(settings, run.value().system, exam), console);
+  print_findings(exam.findings, next_step(asked, run.value().system, exam), console);
   return has_failed ? 3 : 0;
 }
 

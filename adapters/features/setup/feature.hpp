@@ -5,12 +5,12 @@
 
 namespace faultline::cli {
 
-int doctor_command(const Settings& settings, Console& console);
-int doctor_system(const Settings& settings, Console& console);
-int init_command(const Settings& settings, Console& console);
-int init_night(const Settings& settings, Console& console);
-int targets_command(const Settings& settings, Console& console);
-int reference_command(const Settings& settings, Console& console);
+int doctor_command(const Request& asked, Console& console);
+int doctor_system(const Request& asked, Console& console);
+int init_command(const Request& asked, Console& console);
+int init_night(const Request& asked, Console& console);
+int targets_command(const Request& asked, Console& console);
+int reference_command(const Request& asked, Console& console);
 
 inline Feature setup_feature() {
   return {.name = "setup",

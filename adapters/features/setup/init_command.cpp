@@ -36,8 +36,8 @@ const Example* example_named(const std::string& name) {
 }
 
 // A Compose file of that name comes first.
-bool copies_shipped_system(const Settings& settings) {
-  const std::string name = settings.text("from");
+bool copies_shipped_system(const Request& asked) {
+  const std::string name = asked.from();
   std::error_code ignored;
   return (is_in_catalogue(name) || example_named(name) != nullptr) && !fs::is_regular_file(name, ignored);
 }
@@ -56,38 +56,38 @@ Result<systems::Texts> shipped_files(const std::string& name) {
   return Error::environment(directory.string() + ": " + error.message(), "install the catalogue again");
 }
 
-Result<NodeServices> services_from(const Settings& settings) {
-  if (!settings.given("from") || copies_shipped_system(settings)) return NodeServices();
+Result<NodeServices> services_from(const Request& asked) {
+  if (!asked.from.is_given() || copies_shipped_system(asked)) return NodeServices();
   std::error_code ignored;
-  if (!fs::exists(settings.text("from"), ignored)) {
+  if (!fs::exists(asked.from(), ignored)) {
     std::vector<std::string> names = split(catalogue_names(), '|');
     for (const Example& example : examples) names.emplace_back(example.name);
-    return Error::bad_input("--from " + settings.text("from") + ": there is no such file or example",
+    return Error::bad_input("--from " + asked.from() + ": there is no such file or example",
                             "name a Compose file, or one of " + join(names, ", "));
   }
-  return live::containers::node_services(settings.text("from"), settings.list("nodes-of"));
+  return live::containers::node_services(asked.from(), asked.nodes_of());
 }
 
-Result<systems::GrpcStarter> grpc_starter_from(const Settings& settings, const fs::path& folder) {
-  if ((settings.text("client") == "grpc") != settings.given("proto"))
+Result<systems::GrpcStarter> grpc_starter_from(const Request& asked, const fs::path& folder) {
+  if ((asked.client() == "grpc") != asked.proto.is_given())
     return Error::bad_input("--client grpc and --proto need each other", "for example: --client grpc --proto kv.proto");
-  if (!settings.given("proto")) return systems::GrpcStarter();
-  const auto text = read_file(settings.text("proto"));
+  if (!asked.proto.is_given()) return systems::GrpcStarter();
+  const auto text = read_file(asked.proto());
   if (!text) return Error::bad_input(text.error().message, "name the .proto file of the service");
-  auto starter = systems::grpc_starter(settings.text("proto"), text.value());
+  auto starter = systems::grpc_starter(asked.proto(), text.value());
   if (!starter) return starter;
-  starter.value().proto = fs::proximate(settings.text("proto"), fs::absolute(folder));
+  starter.value().proto = fs::proximate(asked.proto(), fs::absolute(folder));
   return starter;
 }
 
-systems::StarterOptions starter_options(const Settings& settings, const fs::path& folder, const NodeServices& services,
+systems::StarterOptions starter_options(const Request& asked, const fs::path& folder, const NodeServices& services,
                                         const systems::GrpcStarter& grpc) {
   systems::StarterOptions options{.name = (fs::absolute(folder) / "").lexically_normal().parent_path().filename(),
-                                  .client = settings.text("client"),
-                                  .is_bare = settings.flag("bare") || settings.given("proto"),
+                                  .client = asked.client(),
+                                  .is_bare = asked.bare() || asked.proto.is_given(),
                                   .grpc = grpc};
-  if (!settings.given("from")) return options;
-  options.compose = fs::proximate(settings.text("from"), fs::absolute(folder));
+  if (!asked.from.is_given()) return options;
+  options.compose = fs::proximate(asked.from(), fs::absolute(folder));
   options.port = services.nodes.front().client_port;
   for (const auto& service : services.nodes) {
     options.services.push_back(service.name);
@@ -127,14 +127,14 @@ std::vector<std::string> guesses_about(const NodeServices& services, bool are_na
   return guesses;
 }
 
-Result<systems::ModelStarter> program_starter(const Settings& settings) {
-  if (!settings.given("model")) return systems::properties_starter();
-  if (settings.flag("properties"))
+Result<systems::ModelStarter> program_starter(const Request& asked) {
+  if (!asked.model.is_given()) return systems::properties_starter();
+  if (asked.properties())
     return Error::bad_input("--properties cannot be used with --model: a run has one model program",
                             "choose one; a model can be given properties later");
-  if (settings.text("client") == "http" || settings.text("client") == "lines")
+  if (asked.client() == "http" || asked.client() == "lines")
     return Error::bad_input("--model needs a client program", "choose another --client than http or lines");
-  return systems::model_starter(settings.text("model"));
+  return systems::model_starter(asked.model());
 }
 
 // The commands that work on the files as they are. The suite is among them only if the status shows a Raft.
@@ -152,33 +152,32 @@ std::string commands_after_init(const fs::path& folder, const Example* example, 
 
 }  // namespace
 
-int init_command(const Settings& settings, Console& console) {
-  if (settings.given("ci")) return init_night(settings, console);
-  for (const char* name :
-       option_names("system", "target", "binary", "endpoints", "nemesis", "via", "with", "build", "package")) {
-    if (settings.given(name))
-      return fail(Error::bad_input(fmt::format("--{} requires --ci", name), "add --ci github or --ci gitlab"), console);
+int init_command(const Request& asked, Console& console) {
+  if (asked.ci.is_given()) return init_night(asked, console);
+  for (const Option& option : OptionList{asked.system, asked.target, asked.binary, asked.endpoints, asked.nemesis,
+                                         asked.via, asked.with, asked.build, asked.package}) {
+    if (option.is_given())
+      return fail(Error::bad_input(fmt::format("--{} requires --ci", option.name()), "add --ci github or --ci gitlab"),
+                  console);
   }
-  const bool is_copy = copies_shipped_system(settings);
-  const fs::path folder = !settings.arguments().empty() ? settings.arguments()[0]
-                          : is_copy                     ? settings.text("from")
-                                                        : "";
-  if (folder.empty() && !settings.given("from"))
+  const bool is_copy = copies_shipped_system(asked);
+  const fs::path folder = !asked.arguments.empty() ? asked.arguments[0] : is_copy ? asked.from() : "";
+  if (folder.empty() && !asked.from.is_given())
     return fail(
         Error::bad_input("faultline init: error: the directory has no name", "for example: faultline init mykv"),
         console);
-  const auto services = services_from(settings);
+  const auto services = services_from(asked);
   if (!services) return fail(services.error(), console);
   const fs::path place = folder.empty() ? "." : folder;
-  const auto grpc = grpc_starter_from(settings, place);
+  const auto grpc = grpc_starter_from(asked, place);
   if (!grpc) return fail(grpc.error(), console);
-  const auto made = is_copy ? shipped_files(settings.text("from"))
-                            : systems::starter_files(starter_options(settings, place, services.value(), grpc.value()));
+  const auto made = is_copy ? shipped_files(asked.from())
+                            : systems::starter_files(starter_options(asked, place, services.value(), grpc.value()));
   if (!made) return fail(made.error(), console);
-  systems::Texts files = settings.flag("decoder") ? systems::with_decoder(made.value()) : made.value();
+  systems::Texts files = asked.decoder() ? systems::with_decoder(made.value()) : made.value();
   std::string model_option;
-  if (settings.given("model") || settings.flag("properties")) {
-    const auto chosen = program_starter(settings);
+  if (asked.model.is_given() || asked.properties()) {
+    const auto chosen = program_starter(asked);
     if (!chosen) return fail(chosen.error(), console);
     const systems::ModelStarter& starter = chosen.value();
     files[starter.file] = starter.text;
@@ -187,9 +186,9 @@ int init_command(const Settings& settings, Console& console) {
   }
   const auto paths = write_new_files(folder, files);
   if (!paths) return fail(paths.error(), console);
-  auto guesses = guesses_about(services.value(), settings.given("nodes-of"));
+  auto guesses = guesses_about(services.value(), asked.nodes_of.is_given());
   if (!grpc.value().guess.empty()) guesses.push_back(grpc.value().guess);
-  const Example* example = is_copy ? example_named(settings.text("from")) : nullptr;
+  const Example* example = is_copy ? example_named(asked.from()) : nullptr;
   for (const std::string& guess : guesses) console.note(guess);
   console.result(console.json()
                      ? nlohmann::ordered_json{{"schema", 1}, {"files", paths.value()}, {"guesses", guesses}}.dump(2) +

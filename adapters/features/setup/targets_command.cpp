@@ -84,8 +84,8 @@ std::string details_of(const Json& entry) {
 
 }  // namespace
 
-int targets_command(const Settings& settings, Console& console) {
-  const std::string wanted = settings.arguments().empty() ? "" : settings.arguments()[0];
+int targets_command(const Request& asked, Console& console) {
+  const std::string wanted = asked.arguments.empty() ? "" : asked.arguments[0];
   if (const auto why = wanted.empty() ? std::nullopt : why_not(*find_option(*find_verb("run"), "target"), wanted))
     return fail(Error::bad_input("faultline targets: error: " + *why), console);
   Json entries = Json::array();

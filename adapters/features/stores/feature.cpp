@@ -2,22 +2,17 @@
 
 #include <faultline/systems/target.hpp>
 
-#include "adapters/cli/run/feature_hooks.hpp"
+#include "adapters/configure/supplies.hpp"
 
 namespace faultline::cli {
-namespace {
 
-struct StoreHooks final : FeatureHooks {
-  void read_options(const Settings& settings, runner::RunConfig& config) const override {
-    if (!settings.is_described()) return;
-    config.system.make_target = [](const runner::RunConfig& run, live::TargetOptions options) {
+Feature stores_feature() {
+  const auto parts = [](const Request& /*stored*/, const WorkloadInfo& /*workload*/) {
+    return TargetParts{[](const runner::RunConfig& run, live::TargetOptions options) {
       return systems::make_target(*run.system.description, std::move(options), run.workload);
-    };
-  }
-};
-
-}  // namespace
-
-Feature stores_feature() { return {.name = "stores", .hooks = std::make_shared<StoreHooks>()}; }
+    }};
+  };
+  return {.name = "stores", .supplies = std::make_shared<Supplies>(Supplies{.target_parts = parts})};
+}
 
 }  // namespace faultline::cli

@@ -7,7 +7,7 @@ namespace faultline::cli {
 
 Feature suite_feature();
 
-int suite_command(const Settings& settings, Console& console);
-int hunt_command(const Settings& settings, Console& console);
+int suite_command(const Request& asked, Console& console);
+int hunt_command(const Request& asked, Console& console);
 
 }  // namespace faultline::cli

@@ -11,7 +11,7 @@
 #include "faults/procedures.hpp"
 #include "faults/restarts.hpp"
 #include "faults/rot.hpp"
-#include "history/node_cause.hpp"
+#include "history/notes/node_cause.hpp"
 #include "supervision/supervisor.hpp"
 
 namespace faultline::live {

@@ -1,7 +1,7 @@
 #include "dead_thread.hpp"
 
-#include "history/causes/log_text.hpp"
-#include "history/node_cause.hpp"
+#include "history/notes/causes/log_text.hpp"
+#include "history/notes/node_cause.hpp"
 #include "secrets/secret_search.hpp"
 #include "supervision/log_scanner.hpp"
 

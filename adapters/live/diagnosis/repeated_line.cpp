@@ -5,7 +5,7 @@
 #include <set>
 #include <tuple>
 
-#include "history/node_cause.hpp"
+#include "history/notes/node_cause.hpp"
 #include "supervision/log_scanner.hpp"
 
 namespace faultline::live {

@@ -6,7 +6,7 @@
 
 #include <functional>
 
-#include "history/raft/raft_message.hpp"
+#include "history/notes/raft/raft_message.hpp"
 #include "nemesis/node_view.hpp"
 
 namespace faultline::live {

@@ -12,7 +12,7 @@
 #include <faultline/live/log_patterns.hpp>
 #include <faultline/time.hpp>
 
-#include "history/node_cause.hpp"
+#include "history/notes/node_cause.hpp"
 
 namespace faultline::live {
 

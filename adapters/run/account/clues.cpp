@@ -6,8 +6,8 @@
 
 #include "fault_steps.hpp"
 #include "history/base/phrases.hpp"
-#include "history/fault_record.hpp"
-#include "history/node_cause.hpp"
+#include "history/notes/fault_record.hpp"
+#include "history/notes/node_cause.hpp"
 #include "nemesis/episode_records.hpp"
 #include "workloads/analyses.hpp"
 

@@ -7,7 +7,7 @@
 #include <ranges>
 
 #include "history/base/phrases.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "nemesis/effects.hpp"
 #include "nemesis/episode_records.hpp"
 #include "nemesis/fault_timeline.hpp"

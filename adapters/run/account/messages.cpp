@@ -7,7 +7,7 @@
 #include <fstream>
 
 #include "adapters/live/message_log.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "record/node_logs.hpp"
 
 namespace faultline::runner {

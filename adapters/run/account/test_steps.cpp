@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "history/fault_record.hpp"
-#include "history/faults/leaders.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/fault_record.hpp"
+#include "history/notes/faults/leaders.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "nemesis/episode_records.hpp"
 #include "nemesis/episode_words.hpp"
 #include "reports/stored/test_steps.hpp"

@@ -11,7 +11,7 @@
 #include "adapters/platform/spelling.hpp"
 #include "evidence.hpp"
 #include "history/base/phrases.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "known_bugs.hpp"
 #include "nemesis/short_run.hpp"
 #include "node_logs.hpp"

@@ -1,6 +1,6 @@
 #include "known_bugs.hpp"
 
-#include "history/fault_record.hpp"
+#include "history/notes/fault_record.hpp"
 #include "reports/identity.hpp"
 
 namespace faultline::runner {

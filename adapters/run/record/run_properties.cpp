@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <set>
 
-#include "history/faults/inferred_status.hpp"
+#include "history/notes/faults/inferred_status.hpp"
 #include "nemesis/episode_records.hpp"
 #include "reports/causes/broken_rules.hpp"
 #include "run_figures.hpp"

@@ -11,7 +11,7 @@
 #include "checker/cumulative/cumulative.hpp"
 #include "checker/explain/time_limit.hpp"
 #include "checker/wrong_reads.hpp"
-#include "history/faults/fault_doubts.hpp"
+#include "history/notes/faults/fault_doubts.hpp"
 #include "reports/causes.hpp"
 #include "reports/properties/program_properties.hpp"
 

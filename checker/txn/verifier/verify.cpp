@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "history/recording/inferences.hpp"
+#include "history/read/mapping/inferences.hpp"
 
 namespace faultline::txn::verifier {
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "words.hpp"
 
 namespace faultline::composed {

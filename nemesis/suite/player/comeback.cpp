@@ -1,7 +1,7 @@
 // The victim's return, and the strikes at its file calls.
 #include <algorithm>
 
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "nemesis/suite/episodes/words.hpp"
 #include "player.hpp"
 

@@ -11,7 +11,7 @@
 #include "clock_promise.hpp"
 #include "episode_clients.hpp"
 #include "facts.hpp"
-#include "history/raft/raft_situations.hpp"
+#include "history/notes/raft/raft_situations.hpp"
 #include "message_filter.hpp"
 #include "nemesis/node_view.hpp"
 #include "nemesis/test_notes.hpp"

@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 
 #include "drawing/draw.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "nemesis/suite/stage/stage.hpp"
 #include "requests.hpp"
 #include "scenario.hpp"

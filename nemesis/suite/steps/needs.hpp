@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "history/raft/raft_situations.hpp"
+#include "history/notes/raft/raft_situations.hpp"
 
 namespace faultline::suite {
 

@@ -14,7 +14,7 @@
 #include <memory>
 #include <optional>
 
-#include "history/raft/step_change.hpp"
+#include "history/notes/raft/step_change.hpp"
 #include "needs.hpp"
 #include "nemesis/suite/stage/facts.hpp"
 #include "nemesis/suite/stage/message_kinds.hpp"

@@ -1,7 +1,7 @@
 // The steps in which nodes change their version.
 #include <fmt/format.h>
 
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "nemesis/suite/stage/stage.hpp"
 #include "scenario.hpp"
 

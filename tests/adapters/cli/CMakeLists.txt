@@ -1,8 +1,5 @@
 faultline_tests(cli DEPENDS features)
 faultline_user_tests(cli deterministic marks mvcc transactions)
-add_test(NAME cli.a_misspelt_option_does_not_compile
-         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/option_name_test.py ${CMAKE_CXX_COMPILER}
-                 ${PROJECT_SOURCE_DIR}/adapters/options ${PROJECT_BINARY_DIR}/adapters/options/generated)
 file(GLOB scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/scripts/*.txt)
 foreach(script IN LISTS scripts)
   get_filename_component(name ${script} NAME_WE)

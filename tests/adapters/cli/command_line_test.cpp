@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "adapters/features/campaign/ledger/matrix.hpp"
-#include "adapters/options/settings.hpp"
+#include "adapters/options/request.hpp"
 #include "adapters/options/suggestions.hpp"
 #include "adapters/options/synonyms.hpp"
 #include "history/base/phrases.hpp"
@@ -17,9 +17,9 @@ namespace {
 
 using Guesses = std::vector<std::pair<std::string, std::string>>;
 
-Result<Settings> typed_line(const std::string& line) {
+Result<Request> typed_line(const std::string& line) {
   const std::vector<std::string> words = split(line, ' ');
-  return Settings::parse(*find_verb(words.front()), {words.begin() + 1, words.end()});
+  return Request::parse(*find_verb(words.front()), {words.begin() + 1, words.end()});
 }
 
 std::string error_of_line(const std::string& line) {
@@ -38,33 +38,33 @@ void expect_suggestions(const Guesses& guesses) {
 }
 
 TEST(CommandLine, RepeatedTestsAddUp) {
-  EXPECT_EQ(typed_line("suite --test restart --test figure-8").value().list("test"),
+  EXPECT_EQ(typed_line("suite --test restart --test figure-8").value().test(),
             (std::vector<std::string>{"restart", "figure-8"}));
 }
 
 TEST(CommandLine, AValueFollowsASpaceOrAnEqualsSignAndTheLastOneCounts) {
   const auto run = typed_line("run --nodes 4 --nodes=5 -wset --bin x --set keys=2 --set=rate=9/s -v --time-limit 2 m");
   ASSERT_TRUE(run.ok()) << run.error().to_string();
-  EXPECT_EQ(run.value().number("nodes"), 5U);
-  EXPECT_EQ(run.value().text("workload"), "set");
-  EXPECT_EQ(run.value().text("binary"), "x");
-  EXPECT_EQ(run.value().number("keys"), 2U);
-  EXPECT_EQ(run.value().text("rate"), "9/s");
-  EXPECT_EQ(run.value().text("time-limit"), "2m");
-  EXPECT_TRUE(run.value().flag("verbose"));
+  EXPECT_EQ(run.value().nodes(), 5U);
+  EXPECT_EQ(run.value().workload(), "set");
+  EXPECT_EQ(run.value().binary(), "x");
+  EXPECT_EQ(run.value().keys(), 2U);
+  EXPECT_EQ(run.value().rate.text(), "9/s");
+  EXPECT_EQ(run.value().time_limit.text(), "2m");
+  EXPECT_TRUE(run.value().verbose());
 }
 
 TEST(CommandLine, AValueMayBeginWithADashAndSoMayAnArgumentAfterTwoDashes) {
-  EXPECT_EQ(typed_line("run --server-flags --verbose").value().text("server-flags"), "--verbose");
+  EXPECT_EQ(typed_line("run --server-flags --verbose").value().server_flags(), "--verbose");
   const auto check = typed_line("check - --initial -1 -- --json");
   ASSERT_TRUE(check.ok()) << check.error().to_string();
-  EXPECT_EQ(check.value().text("initial"), "-1");
-  EXPECT_EQ(check.value().arguments(), (std::vector<std::string>{"-", "--json"}));
+  EXPECT_EQ(check.value().initial.text(), "-1");
+  EXPECT_EQ(check.value().arguments, (std::vector<std::string>{"-", "--json"}));
 }
 
 TEST(CommandLine, AFlagThatIsSetToFalseIsOff) {
-  EXPECT_FALSE(typed_line("run --online=false").value().flag("online"));
-  EXPECT_TRUE(typed_line("run --online=true").value().flag("online"));
+  EXPECT_FALSE(typed_line("run --online=false").value().online());
+  EXPECT_TRUE(typed_line("run --online=true").value().online());
 }
 
 TEST(Flags, EveryFlagTakesTheUsualWordsInAnyCaseAndRefusesTheRest) {
@@ -77,9 +77,9 @@ TEST(Flags, EveryFlagTakesTheUsualWordsInAnyCaseAndRefusesTheRest) {
       if (option.kind != OptionKind::flag) continue;
       const std::string line = start + " --" + std::string(option.name) + "=";
       for (const char* on : {"True", "YES", "oN", "1", "y", "T"})
-        EXPECT_TRUE(typed_line(line + on).value().flag(option.name)) << line << on;
+        EXPECT_TRUE(typed_line(line + on).value()[option.name].is_asked_for()) << line << on;
       for (const char* off : {"False", "NO", "oFf", "0", "n", "F"})
-        EXPECT_FALSE(typed_line(line + off).value().asks_for(option.name)) << line << off;
+        EXPECT_FALSE(typed_line(line + off).value()[option.name].is_asked_for()) << line << off;
       for (const char* other : {"", "nope", "2", "-1", "true,false"}) expect_one_error(line + other, "true or false");
     }
   }
@@ -88,14 +88,9 @@ TEST(Flags, EveryFlagTakesTheUsualWordsInAnyCaseAndRefusesTheRest) {
 TEST(Flags, ALaterValueDoesNotHideAWrongOne) { expect_one_error("run --yes=never --yes", "--yes cannot be 'never'"); }
 
 TEST(Flags, KeysAndConfigurationsTakeTheSameWords) {
-  EXPECT_TRUE(typed_line("run --set yes=On").value().flag("yes"));
-  EXPECT_FALSE(typed_line("run --set yes=N").value().flag("yes"));
+  EXPECT_TRUE(typed_line("run --set yes=On").value().yes());
+  EXPECT_FALSE(typed_line("run --set yes=N").value().yes());
   expect_one_error("run --set yes=", "true or false");
-  const auto file = Settings::from_toml(*find_verb("run"), "yes = 'No'\nonline = 1\nrepair = ''\ncluster = 2");
-  EXPECT_EQ(file.text("yes"), "false");
-  EXPECT_TRUE(file.flag("online"));
-  EXPECT_FALSE(file.given("repair"));
-  EXPECT_FALSE(file.given("cluster"));
 }
 
 TEST(Flags, ACampaignPassesOnWhatItsWordsMean) {
@@ -106,19 +101,19 @@ TEST(Flags, ACampaignPassesOnWhatItsWordsMean) {
     const campaign::Matrix matrix = plan(keys).value();
     return typed_line(join(campaign::command_of(matrix, matrix.runs.front()), " ")).value();
   };
-  EXPECT_TRUE(child("online = 'Yes'").flag("online"));
-  EXPECT_TRUE(child("online = [1, 0]").flag("online"));
-  EXPECT_FALSE(child("online = 'OFF'").flag("online"));
-  EXPECT_EQ(child("online = 'no'\npreset = 'hunt'").text("online"), "false");
-  EXPECT_EQ(child("parameters = {sync = 'no'}").parameters().at("sync"), "no");
+  EXPECT_TRUE(child("online = 'Yes'").online());
+  EXPECT_TRUE(child("online = [1, 0]").online());
+  EXPECT_FALSE(child("online = 'OFF'").online());
+  EXPECT_EQ(child("online = 'no'\npreset = 'hunt'").online.text(), "false");
+  EXPECT_EQ(child("parameters = {sync = 'no'}").parameters.at("sync"), "no");
   EXPECT_FALSE(plan("online = ''").ok());
   EXPECT_FALSE(plan("online = 'maybe'").ok());
 }
 
 TEST(CommandLine, HelpIsGivenWhateverElseIsWrong) {
-  EXPECT_TRUE(typed_line("check --faults --nodes -h").value().flag("help"));
-  EXPECT_TRUE(typed_line("run --time-limit --help-all").value().flag("help-all"));
-  EXPECT_TRUE(typed_line("run --help --all").value().flag("help-all"));
+  EXPECT_TRUE(typed_line("check --faults --nodes -h").value().help());
+  EXPECT_TRUE(typed_line("run --time-limit --help-all").value().help_all());
+  EXPECT_TRUE(typed_line("run --help --all").value().help_all());
 }
 
 TEST(Suggestions, AnOptionOfAnotherToolLeadsToOursWithItsValueCorrected) {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "adapters/options/options.hpp"
-#include "adapters/options/settings.hpp"
+#include "adapters/options/request.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::cli {
@@ -108,7 +108,7 @@ TEST(Help, TheExamplesAreValidCommandLines) {
     for (const HelpExample& example : verb.examples) {
       const std::vector<std::string> words = split(example.command, ' ');
       EXPECT_EQ(words.at(1), verb.name);
-      EXPECT_TRUE(Settings::parse(verb, {words.begin() + 2, words.end()}).ok()) << example.command;
+      EXPECT_TRUE(Request::parse(verb, {words.begin() + 2, words.end()}).ok()) << example.command;
     }
   }
 }

@@ -10,7 +10,7 @@
 
 #include "adapters/features/suite/commands/tested_target.hpp"
 #include "adapters/features/suite/hunt/planner.hpp"
-#include "adapters/options/settings.hpp"
+#include "adapters/options/request.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::cli {
@@ -53,7 +53,7 @@ TEST(Inheritance, HuntsAndSuitesTakeEachOptionThatItsRowOffersThem) {
 }
 
 TEST(Inheritance, TheTargetOfAHuntHasTheOptionsOfItsRunsAndNotThoseOfTheHunt) {
-  const auto settings = Settings::parse(
+  const auto settings = Request::parse(
       *find_verb("hunt"), split("--reads lease --rollback --time-limit 9s --set nemesis.kill.target=all --budget 1m "
                                 "--episodes 3 --seed 7 --workload set --out x",
                                 ' '));

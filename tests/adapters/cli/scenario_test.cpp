@@ -108,8 +108,8 @@ TEST_F(ScenarioFiles, WhatIsWrongIsRefusedByName) {
 
 TEST_F(ScenarioFiles, OptionsOfTheCommandLineBecomeARun) {
   const auto settings =
-      Settings::parse(*find_verb("sim"), {"--nodes", "5", "--time-limit", "3s", "--nemesis", "kill,power", "--rate",
-                                          "200/s", "--options", "fsync=off,snapshot_entries=16"});
+      Request::parse(*find_verb("sim"), {"--nodes", "5", "--time-limit", "3s", "--nemesis", "kill,power", "--rate",
+                                         "200/s", "--options", "fsync=off,snapshot_entries=16"});
   ASSERT_TRUE(settings.ok()) << settings.error().to_string();
   const auto run = sim_run_of(settings.value());
   ASSERT_TRUE(run.ok()) << run.error().to_string();

@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
-#include "history/raft/raft_rules.hpp"
-#include "history/raft/rule_notes.hpp"
+#include "history/notes/raft/raft_rules.hpp"
+#include "history/notes/raft/rule_notes.hpp"
 
 namespace faultline {
 namespace {

@@ -1,7 +1,7 @@
 // Scripted messages: what looks wrong and is legal, how a violation is told, and the bounds on memory.
 #include <gtest/gtest.h>
 
-#include "history/raft/raft_rules.hpp"
+#include "history/notes/raft/raft_rules.hpp"
 #include "tap.hpp"
 
 namespace faultline::raft_check::test {

@@ -27,15 +27,15 @@ add_library(faultline_fuzz_readers STATIC ../exercise.cpp ../readers.cpp ../cert
   ${root}/checker/proof/certificate.cpp ${root}/checker/proof/digest.cpp ${root}/checker/verdict.cpp ${root}/checker/txn/levels.cpp
   ${root}/nemesis/schedule.cpp ${root}/nemesis/fault.cpp ${root}/nemesis/grudge.cpp ${root}/nemesis/resolve.cpp ${root}/nemesis/drawing/packages.cpp
   ${root}/nemesis/drawing/draw.cpp ${root}/nemesis/kinds.cpp ${root}/nemesis/parameters.cpp
-  ${root}/adapters/options/settings.cpp ${root}/adapters/options/password.cpp ${root}/adapters/platform/read_file.cpp ${root}/adapters/platform/spelling.cpp ${root}/adapters/options/options.cpp ${root}/adapters/options/units.cpp
+  ${root}/adapters/options/request.cpp ${root}/adapters/options/request_reader.cpp ${root}/adapters/options/password.cpp ${root}/adapters/platform/read_file.cpp ${root}/adapters/platform/spelling.cpp ${root}/adapters/options/options.cpp ${root}/adapters/options/units.cpp
   ${root}/adapters/options/option_tables.cpp ${root}/adapters/options/option_values.cpp
   ${root}/adapters/options/command_line.cpp ${root}/adapters/options/suggestions.cpp)
 target_include_directories(faultline_fuzz_readers PUBLIC ${root} ${root}/checker ${root}/workloads ${root}/nemesis
                            ${root}/adapters/cli ${root}/adapters/live ..)
 target_link_libraries(faultline_fuzz_readers PUBLIC faultline::history fmt::fmt nlohmann_json::nlohmann_json
                       tomlplusplus::tomlplusplus PRIVATE faultline_flags history_writers)
-include(${root}/adapters/options/OptionNames.cmake)
-faultline_option_names(faultline_fuzz_readers)
+include(${root}/adapters/options/RequestFields.cmake)
+faultline_request_fields(faultline_fuzz_readers)
 faultline_batch(faultline_fuzz_readers ${root} BY_DIRECTORY)
 faultline_optimise(faultline_fuzz_readers 2 standard)
 

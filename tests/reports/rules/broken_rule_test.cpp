@@ -8,8 +8,8 @@
 #include <fstream>
 #include <limits>
 
-#include "history/raft/raft_rules.hpp"
-#include "history/raft/rule_notes.hpp"
+#include "history/notes/raft/raft_rules.hpp"
+#include "history/notes/raft/rule_notes.hpp"
 #include "reports/causes/broken_rules.hpp"
 #include "reports/html/html_broken_rule.hpp"
 #include "reports/suite/suite_report.hpp"

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "history/raft/raft_message.hpp"
+#include "history/notes/raft/raft_message.hpp"
 #include "reports/steps/finding_pictures.hpp"
 #include "tests/reports/markup.hpp"
 

@@ -7,9 +7,9 @@
 #include <algorithm>
 #include <set>
 
-#include "history/bytes/unicode.hpp"
-#include "history/jepsen/edn.hpp"
-#include "history/json/json.hpp"
+#include "history/read/jepsen/edn.hpp"
+#include "history/read/json/json.hpp"
+#include "history/unicode.hpp"
 #include "history/words.hpp"
 #include "writers.hpp"
 

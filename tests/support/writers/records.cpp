@@ -8,9 +8,9 @@
 #include <iterator>
 #include <set>
 
-#include "history/bytes/unicode.hpp"
-#include "history/json/json.hpp"
-#include "history/records/records.hpp"
+#include "history/read/json/json.hpp"
+#include "history/read/records/records.hpp"
+#include "history/unicode.hpp"
 #include "history/words.hpp"
 #include "writers.hpp"
 

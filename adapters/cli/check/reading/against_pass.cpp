@@ -12,7 +12,7 @@
 #include "checker/consistency.hpp"
 #include "failure_words.hpp"
 #include "history/base/phrases.hpp"
-#include "history/mapping/vocabulary.hpp"
+#include "history/read/mapping/vocabulary.hpp"
 #include "history/txn/steps.hpp"
 #include "suggestions.hpp"
 
@@ -71,8 +71,8 @@ OtherReading as_refusals(const CheckedFile& file, std::vector<FailureWord> words
       fmt::format("there is a violation if the {} of this {} means that {}", clip(word.example.to_string(), 60), word.f,
                   meanings.at(static_cast<std::size_t>(word.refusal))),
       fmt::format("if so, pass {}; if it says nothing about the data, pass {}",
-                  fields_with(file.settings, word.entry(is_absence ? "absent" : "mismatch")),
-                  fields_with(file.settings, word.entry(to_string(file.history.outcome(first))))));
+                  fields_with(file.asked, word.entry(is_absence ? "absent" : "mismatch")),
+                  fields_with(file.asked, word.entry(to_string(file.history.outcome(first))))));
   return {.question = std::move(question), .history = [&file, words = std::move(words)] {
             return with_refusals(file.history, words, file.verdict.model);
           }};
@@ -133,8 +133,8 @@ OtherReadings unknown_errors(const CheckedFile& file) {
                fmt::format("there is a violation if errors such as {} mean {}", clip(error.to_string(), 60),
                            uses.reads > 0 ? "that nothing was there" : "success"),
                fmt::format("if so, pass {}; if not, pass {}",
-                           fields_with(file.settings, (uses.reads > 0 ? "absent=" : "ok=") + word),
-                           fields_with(file.settings, "info=" + word))),
+                           fields_with(file.asked, (uses.reads > 0 ? "absent=" : "ok=") + word),
+                           fields_with(file.asked, "info=" + word))),
            .history = completed_as(file.history, EventType::ok, is_in_doubt)}};
 }
 
@@ -142,7 +142,7 @@ OtherReadings unknown_errors(const CheckedFile& file) {
 // do other reads that return nil.
 OtherReadings blanks_that_nobody_wrote(const CheckedFile& file) {
   const Remark* flagged = file.remark("found-blanks");
-  if (file.settings.given("initial") || !is_register_model(file.verdict.model)) return {};
+  if (file.asked.initial.is_given() || !is_register_model(file.verdict.model)) return {};
   if (flagged == nullptr &&
       (file.verdict.model != "kv" || file.loaded.is_of_run || file.loaded.layout.mapping.tells(mapped::Role::absent)))
     return {};
@@ -162,14 +162,14 @@ OtherReadings blanks_that_nobody_wrote(const CheckedFile& file) {
   }
   if (flagged != nullptr) {
     return {{Error::bad_input(flagged->text + "; nobody wrote an empty value, so that would be a violation",
-                              "if the flag means something else, pass " + fields_with(file.settings, "ignore=FLAG"))}};
+                              "if the flag means something else, pass " + fields_with(file.asked, "ignore=FLAG"))}};
   }
   if (read_of_blank == none || read_of_nil == none) return {};
   return {{Error::at_line(
       file.history.line(read_of_blank),
       fmt::format("this get returned an empty text that nobody wrote, and a missing key reads as nil in line {}",
                   file.history.line(read_of_nil)),
-      "if both stand for a missing key, pass " + fields_with(file.settings, R"(absent="")"))}};
+      "if both stand for a missing key, pass " + fields_with(file.asked, R"(absent="")"))}};
 }
 
 OtherReadings previous_values(const CheckedFile& file) {
@@ -185,7 +185,7 @@ OtherReadings previous_values(const CheckedFile& file) {
         fmt::format("--returns previous cannot check the answer {} to this {}", clip(answer.to_string(), 60), f),
         fmt::format("{}, or leave these answers out with {}",
                     f == "delete" ? "record it as a swap with nil" : "use --model-program",
-                    fields_with(file.settings, f + ".result=-")))}};
+                    fields_with(file.asked, f + ".result=-")))}};
   }
   return {};
 }
@@ -228,7 +228,7 @@ OtherReadings answered_totals(const CheckedFile& file) {
                fmt::format("if the answers are the new totals, pass --model counter-with-total, and for the old ones "
                            "also --returns "
                            "previous; if they are no totals, pass {}",
-                           fields_with(file.settings, join({entries.begin(), entries.end()}, ",")))),
+                           fields_with(file.asked, join({entries.begin(), entries.end()}, ",")))),
            .history = with_reads}};
 }
 
@@ -310,8 +310,8 @@ OtherReadings unfound_reads(const CheckedFile& file) {
     return {{.question = Error::at_line(
                  file.history.line(file.history.completed(o)),
                  "there is a violation if found=false means that this read found no key",
-                 fmt::format("if so, pass {}; if not, pass {}", fields_with(file.settings, "absent.found=false"),
-                             fields_with(file.settings, "ignore=found"))),
+                 fmt::format("if so, pass {}; if not, pass {}", fields_with(file.asked, "absent.found=false"),
+                             fields_with(file.asked, "ignore=found"))),
              .history = completed_as(file.history, EventType::ok, is_unfound)}};
   }
   return {};

@@ -11,15 +11,15 @@
 #include "checker/explain/recording.hpp"
 #include "history/base/phrases.hpp"
 #include "history/client_names.hpp"
-#include "history/mapping/vocabulary.hpp"
-#include "history/rewriting/independent.hpp"
+#include "history/read/mapping/vocabulary.hpp"
+#include "history/read/rewriting/independent.hpp"
 #include "suggestions.hpp"
 
 namespace faultline::cli {
 namespace {
 
 OtherReadings pairs_as_keys(const CheckedFile& file) {
-  if (file.settings.given("model-program")) return {};
+  if (file.asked.model_program.is_given()) return {};
   if (const Remark* mixed = file.remark("mixed-pairs"))
     return {{Error::bad_input(
         mixed->text,
@@ -102,12 +102,12 @@ OtherReadings named_locks(const CheckedFile& file) {
   }
   const mapped::Entry* source = file.loaded.layout.mapping.find(mapped::Role::value);
   const std::string advice =
-      fields_with(file.settings, "key=" + mapped::quoted_word(source == nullptr ? "value" : source->path));
+      fields_with(file.asked, "key=" + mapped::quoted_word(source == nullptr ? "value" : source->path));
   return {
       {.question = Error::at_line(history.line(history.invoked(0)),
                                   "a violation shows only if all calls are about one lock, but their values differ",
                                   fmt::format("if the value names the lock, pass {}; if there is one lock, pass {}",
-                                              advice, fields_with(file.settings, "key=-"))),
+                                              advice, fields_with(file.asked, "key=-"))),
        .note = is_shared ? "" : fmt::format("If the value names the lock, pass {}: then the history passes.", advice),
        .history = [&history] {
          return edited(
@@ -118,7 +118,7 @@ OtherReadings named_locks(const CheckedFile& file) {
 
 // Beside a fetch_add, an add may return nothing, and its completion repeat its argument.
 OtherReadings repeated_amounts(const CheckedFile& file) {
-  if (file.verdict.model != counter_with_total_model || file.settings.text("model") != "auto") return {};
+  if (file.verdict.model != counter_with_total_model || file.asked.model() != "auto") return {};
   const auto is_change = [&file](OperationIndex o) {
     return file.history.outcome(o) == Outcome::ok && mapped::is_listed(" add inc dec ", file.f(o));
   };
@@ -132,7 +132,7 @@ OtherReadings repeated_amounts(const CheckedFile& file) {
   return {{.question = Error::bad_input(
                "a violation shows only if the changes return the new total, but each repeats its argument",
                fmt::format("if they return nothing, pass {}; if they return the total, pass --model counter-with-total",
-                           fields_with(file.settings, join({entries.begin(), entries.end()}, ",")))),
+                           fields_with(file.asked, join({entries.begin(), entries.end()}, ",")))),
            .history = completed_as(file.history, EventType::ok, is_change)}};
 }
 
@@ -145,7 +145,7 @@ bool has_batches(const CheckedFile& file) {
     returns_list |= mapped::is_listed(" dequeue pop ", file.f(o)) && file.history.outcome(o) == Outcome::ok &&
                     file.history.value(file.history.completed(o)).is_list();
   }
-  return returns_list && !file.settings.given("model-program");
+  return returns_list && !file.asked.model_program.is_given();
 }
 
 // If deletes never give another answer, theirs may be a mere acknowledgement.
@@ -160,7 +160,7 @@ OtherReadings acknowledged_deletes(const CheckedFile& file) {
   if (answers.size() != 1 || answers.begin()->is_null()) return {};
   return {
       {.note = fmt::format("If a delete answers {} whether or not the key was there, pass {}: then the history passes.",
-                           answers.begin()->to_string(), fields_with(file.settings, "delete.result=-")),
+                           answers.begin()->to_string(), fields_with(file.asked, "delete.result=-")),
        .history = completed_as(file.history, EventType::ok, is_delete)}};
 }
 
@@ -202,11 +202,11 @@ OtherReadings marker_words(const CheckedFile& file) {
       readings.push_back(
           {.note = fmt::format(
                "If {} is an error, record it as info, or pass {} with the path of the result: then the history passes.",
-               word.to_string(), fields_with(file.settings, "info.PATH=" + spelt)),
+               word.to_string(), fields_with(file.asked, "info.PATH=" + spelt)),
            .history = completed_as(file.history, EventType::info, returned_it)});
     }
     const std::string advice = fmt::format("If {} stands for a missing value, pass {}", word.to_string(),
-                                           fields_with(file.settings, "absent=" + spelt));
+                                           fields_with(file.asked, "absent=" + spelt));
     // Only this word says by itself that it may be no value.
     if (mapped::word_of(word) == "empty") {
       readings.push_back({.question = Error::bad_input(

@@ -11,7 +11,7 @@
 #include "checker/explain/recording.hpp"
 #include "checker/prepare.hpp"
 #include "history/base/refusals.hpp"
-#include "history/mapping/vocabulary.hpp"
+#include "history/read/mapping/vocabulary.hpp"
 #include "suggestions.hpp"
 
 namespace faultline::cli {

@@ -5,7 +5,7 @@
 
 #include <faultline/checker.hpp>
 
-#include "history/mapping/mapping.hpp"
+#include "history/read/mapping/mapping.hpp"
 
 namespace faultline::cli {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "history/mapping/vocabulary.hpp"
-#include "history/recording/fields.hpp"
+#include "history/read/mapping/vocabulary.hpp"
+#include "history/read/recording/fields.hpp"
 
 namespace faultline::cli {
 

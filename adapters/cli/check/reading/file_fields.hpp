@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "history/mapping/layout.hpp"
+#include "history/read/mapping/layout.hpp"
 
 namespace faultline::cli {
 

@@ -13,8 +13,8 @@
 #include "checker/verdict_worth.hpp"
 #include "failure_words.hpp"
 #include "history/base/phrases.hpp"
-#include "history/mapping/vocabulary.hpp"
-#include "history/rewriting/copier.hpp"
+#include "history/read/mapping/vocabulary.hpp"
+#include "history/read/rewriting/copier.hpp"
 #include "proposal.hpp"
 
 namespace faultline::cli {
@@ -103,15 +103,15 @@ class Guesses {
         history_(file.history),
         unread_(history_, file.loaded.layout),
         verdict_(file.verdict),
-        settings_(file.settings),
+        asked_(file.asked),
         context_{.model = verdict_.model,
                  .initial = file.options.initial,
                  .has_capacity = file.options.capacity.has_value(),
-                 .checks_answers = file.options.returns != Returns::ignored || settings_.given("model-program")} {}
+                 .checks_answers = file.options.returns != Returns::ignored || asked_.model_program.is_given()} {}
 
   [[nodiscard]] Result<std::string> refuse() const {
     if (verdict_.kind != VerdictKind::invalid && unread_.columns().empty()) return std::string();
-    const bool is_complete = names_every_field(unread_), has_program = settings_.given("model-program");
+    const bool is_complete = names_every_field(unread_), has_program = asked_.model_program.is_given();
     if (const auto places = is_complete || has_program ? std::nullopt : misplaced_values(unread_)) {
       return Error::bad_input("the arguments or results of operations seem to be in fields that are not read",
                               proposal_text(unread_, *places, context_));
@@ -143,7 +143,7 @@ class Guesses {
     if (settled.words.empty() || verdict_with(settled) != VerdictKind::valid) return std::string();
     return fmt::format(
         "If the outcome of some operations is unknown, read them as info with {}: then the history passes.",
-        fields_with(settings_, entries_of(simplified(settled))));
+        fields_with(asked_, entries_of(simplified(settled))));
   }
 
  private:
@@ -154,7 +154,7 @@ class Guesses {
   // A pass must survive if a field that is named like a key is one, if any one of the words means a refusal, and if all do.
   [[nodiscard]] Result<std::string> weigh_pass(FieldReading all) const {
     constexpr std::string_view as_read = "the history passes as it was read";
-    const bool may_lack_key = verdict_.model != transactions_model && !settings_.given("model-program") &&
+    const bool may_lack_key = verdict_.model != transactions_model && !asked_.model_program.is_given() &&
                               !file_.loaded.is_of_run &&
                               std::ranges::any_of(std::views::keys(unread_.columns()), names_an_object);
     for (const Places& places : may_lack_key ? possible_keys(unread_) : std::vector<Places>()) {
@@ -253,23 +253,23 @@ class Guesses {
   const History& history_;
   const FileFields unread_;
   const Verdict& verdict_;
-  const Settings& settings_;
+  const Request& asked_;
   const OutcomeContext context_;
 };
 
 }  // namespace
 
 Result<std::string> refuse_guesses(const CheckedFile& file) {
-  const auto& [loaded, history, verdict, settings, options] = file;
+  const auto& [loaded, history, verdict, asked, options] = file;
   if (verdict.kind == VerdictKind::unknown && !untested(verdict)) return std::string();
-  const std::string level = settings.text("consistency");
+  const std::string level = asked.consistency();
   const bool needs_clients = verdict.model == transactions_model
                                  ? level.contains("session") || level.contains("causal")
                                  : !level.empty() && level != consistency_levels[0] && level != "eventual";
   if (needs_clients && file.remark("no-clients") != nullptr) {
     return Error::bad_input(
         fmt::format("the level {} depends on which client did what, but the file names no clients", level),
-        fmt::format("name their field with {}, or check linearizability", fields_with(settings, "process=PATH")));
+        fmt::format("name their field with {}, or check linearizability", fields_with(asked, "process=PATH")));
   }
   const bool drops_answers = !level.empty() || !verdict.unchecked.empty();
   const bool has_other_readings = loaded.layout.is_mapped || !loaded.layout.unread.empty() || drops_answers;

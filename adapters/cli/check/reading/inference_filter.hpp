@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "history/recording/inferences.hpp"
+#include "history/read/mapping/inferences.hpp"
 
 namespace faultline::cli {
 

@@ -5,7 +5,7 @@
 #include <unordered_set>
 
 #include "history/base/phrases.hpp"
-#include "history/mapping/vocabulary.hpp"
+#include "history/read/mapping/vocabulary.hpp"
 
 namespace faultline::cli {
 namespace {

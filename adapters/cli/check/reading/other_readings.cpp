@@ -9,16 +9,16 @@
 #include "checker/hinges.hpp"
 #include "checker/verdict_worth.hpp"
 #include "guesses.hpp"
-#include "history/mapping/vocabulary.hpp"
+#include "history/read/mapping/vocabulary.hpp"
 #include "suggestions.hpp"
 
 namespace faultline::cli {
 
-CheckedFile::CheckedFile(const Loaded& file, const Verdict& reached, const Settings& given, const Limits& limits)
+CheckedFile::CheckedFile(const Loaded& file, const Verdict& reached, const Request& given, const Limits& limits)
     : loaded(file),
       history(file.read.history),
       verdict(reached),
-      settings(given),
+      asked(given),
       options(recheck_options(given, limits)) {}
 
 const Remark* CheckedFile::remark(std::string_view kind) const {
@@ -27,9 +27,8 @@ const Remark* CheckedFile::remark(std::string_view kind) const {
 }
 
 VerdictKind CheckedFile::verdict_on(const History& other) const {
-  if (!settings.given("model-program"))
-    return check_briefly(other, verdict.model, options, verdict.cost.configurations);
-  const auto checked = model::check(settings.text("model-program"), other, options, false);
+  if (!asked.model_program.is_given()) return check_briefly(other, verdict.model, options, verdict.cost.configurations);
+  const auto checked = model::check(asked.model_program(), other, options, false);
   return checked ? searched(checked.value().verdict) : VerdictKind::unknown;
 }
 
@@ -40,7 +39,7 @@ VerdictKind verdict_under(const CheckedFile& file, const OtherReading& reading) 
   const bool has_passed = file.verdict.kind == VerdictKind::valid;
   if (!reading.history) return has_passed ? VerdictKind::invalid : VerdictKind::valid;
   // Only a built-in model says what the words of such a reading mean.
-  const std::optional<History> other = file.settings.given("model-program") ? std::nullopt : reading.history();
+  const std::optional<History> other = file.asked.model_program.is_given() ? std::nullopt : reading.history();
   if (!other) return file.verdict.kind;
   if (!has_passed) return file.verdict_on(*other) == VerdictKind::valid ? VerdictKind::valid : VerdictKind::invalid;
   // A pass must hold under the reading, so this check gets all the time that is left.
@@ -80,9 +79,9 @@ std::optional<Error> client_taken_for_nemesis(const CheckedFile& file) {
 
 }  // namespace
 
-Result<std::string> question_reading(const Loaded& loaded, const Verdict& verdict, const Settings& settings,
+Result<std::string> question_reading(const Loaded& loaded, const Verdict& verdict, const Request& asked,
                                      const Limits& limits) {
-  const CheckedFile file(loaded, verdict, settings, limits);
+  const CheckedFile file(loaded, verdict, asked, limits);
   if (auto refusal = client_taken_for_nemesis(file)) return std::move(*refusal);
   auto hint = first_that_overturns(
       file, verdict.kind == VerdictKind::invalid ? readings_against_violation(file) : OtherReadings());
@@ -91,7 +90,7 @@ Result<std::string> question_reading(const Loaded& loaded, const Verdict& verdic
   if (untested(verdict) && file.remark("false-answers") != nullptr) {
     return Error::bad_input(
         "no change succeeded if the answer false means that a cas was refused, so nothing was tested",
-        "if it means something else, such as no error, pass " + fields_with(settings, "cas.result=-"));
+        "if it means something else, such as no error, pass " + fields_with(asked, "cas.result=-"));
   }
   if (verdict.kind != VerdictKind::valid) return hint;
   if (auto sure = first_that_overturns(file, readings_against_pass(file)); !sure) return sure;

@@ -11,7 +11,7 @@ namespace faultline::cli {
 
 // Bad input if the verdict depends on how the file was read. Otherwise a remark on the verdict, which may be empty: a hint
 // for a violation, or what a pass does not cover.
-Result<std::string> question_reading(const Loaded& loaded, const Verdict& verdict, const Settings& settings,
+Result<std::string> question_reading(const Loaded& loaded, const Verdict& verdict, const Request& asked,
                                      const Limits& limits);
 
 }  // namespace faultline::cli

@@ -8,7 +8,7 @@
 
 #include "checker/explain/recording.hpp"
 #include "checker/prepare.hpp"
-#include "history/mapping/vocabulary.hpp"
+#include "history/read/mapping/vocabulary.hpp"
 
 namespace faultline::cli {
 namespace {

@@ -10,7 +10,7 @@
 #include "failure_words.hpp"
 #include "file_fields.hpp"
 #include "history/base/parse_number.hpp"
-#include "history/mapping/vocabulary.hpp"
+#include "history/read/mapping/vocabulary.hpp"
 #include "suggestions.hpp"
 
 namespace faultline::cli {

@@ -4,8 +4,8 @@
 
 #include <faultline/checker.hpp>
 
-#include "history/mapping/layout.hpp"
-#include "history/rewriting/rewritten.hpp"
+#include "history/read/mapping/layout.hpp"
+#include "history/read/rewriting/rewritten.hpp"
 
 namespace faultline::cli {
 

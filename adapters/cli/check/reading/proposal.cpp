@@ -8,7 +8,7 @@
 
 #include "history/base/phrases.hpp"
 #include "history/client_names.hpp"
-#include "history/mapping/vocabulary.hpp"
+#include "history/read/mapping/vocabulary.hpp"
 
 namespace faultline::cli {
 namespace {

@@ -5,13 +5,13 @@
 #include <optional>
 
 #include "check/checking.hpp"
-#include "history/rewriting/copier.hpp"
+#include "history/read/rewriting/copier.hpp"
 
 namespace faultline::cli {
 
 // A history with the verdict that it got as it was read. It refers to all of its arguments.
 struct CheckedFile {
-  CheckedFile(const Loaded& file, const Verdict& reached, const Settings& given, const Limits& limits);
+  CheckedFile(const Loaded& file, const Verdict& reached, const Request& given, const Limits& limits);
 
   [[nodiscard]] const Remark* remark(std::string_view kind) const;  // null if the reader made none
   [[nodiscard]] const std::string& f(OperationIndex o) const {
@@ -23,7 +23,7 @@ struct CheckedFile {
   const Loaded& loaded;
   const History& history;
   const Verdict& verdict;
-  const Settings& settings;
+  const Request& asked;
   const CheckOptions options;
 };
 

@@ -9,7 +9,7 @@
 #include "checker/prepare.hpp"
 #include "checker/weak/updates.hpp"
 #include "failure_words.hpp"
-#include "history/mapping/vocabulary.hpp"
+#include "history/read/mapping/vocabulary.hpp"
 
 namespace faultline::cli {
 namespace {

@@ -9,7 +9,7 @@
 #include "check/initial_by_key.hpp"
 #include "checker/consistency.hpp"
 #include "checker/cumulative/cumulative.hpp"
-#include "history/mapping/vocabulary.hpp"
+#include "history/read/mapping/vocabulary.hpp"
 #include "suggestions.hpp"
 
 namespace faultline::cli {
@@ -17,9 +17,9 @@ namespace {
 
 // The option with which only the values are read.
 std::string without_versions(const CheckedFile& file, std::string_view field) {
-  if (field != "version") return fields_with(file.settings, fmt::format("ignore={}", field));
-  if (file.remark("versions") == nullptr) return fields_with(file.settings, "version=-");
-  return fields_with(file.settings, file.history.keys().size() > 1 ? "key=value.0,value=value.1.1" : "value=value.1");
+  if (field != "version") return fields_with(file.asked, fmt::format("ignore={}", field));
+  if (file.remark("versions") == nullptr) return fields_with(file.asked, "version=-");
+  return fields_with(file.asked, file.history.keys().size() > 1 ? "key=value.0,value=value.1.1" : "value=value.1");
 }
 
 // Whether a put names the version that it expects or the one that it creates, no two that succeed name the same.
@@ -47,7 +47,7 @@ std::optional<Error> version_put_twice(const CheckedFile& file) {
             file.f(o), file.history.line(file.history.invoked(earlier->second)), version.as_integer(),
             file.verdict.model),
         fmt::format("if a {} needs the current version, pass --model versioned-kv; to check the values alone, pass {}",
-                    file.f(o), fields_with(file.settings, "version=-")));
+                    file.f(o), fields_with(file.asked, "version=-")));
   }
   return {};
 }
@@ -67,7 +67,7 @@ std::optional<Error> refusal_at_right_version(const CheckedFile& file) {
                     "{} does not check them",
                     file.verdict.model),
         "if a put needs the current version, pass --model versioned-kv; to check the values alone, pass " +
-            fields_with(file.settings, "version=-"));
+            fields_with(file.asked, "version=-"));
   }
   return {};
 }
@@ -176,7 +176,7 @@ OtherReadings readings_of_versions(const CheckedFile& file) {
   OtherReadings all;
   for (const std::string_view field : version_fields(file.history)) {
     if (model != "versioned-kv" || field != "version")
-      std::ranges::move(falling_version(file, field, is_strict && !file.settings.given("model-program")),
+      std::ranges::move(falling_version(file, field, is_strict && !file.asked.model_program.is_given()),
                         std::back_inserter(all));
   }
   std::ranges::stable_partition(all, [](const OtherReading& reading) { return reading.note.empty(); });

@@ -23,7 +23,6 @@
 #include "adapters/options/units.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
-#include "deployment_port.hpp"
 #include "preparation.hpp"
 #include "print.hpp"
 #include "tested_commit.hpp"
@@ -101,11 +100,11 @@ std::string time_words(double seconds) {
 
 class CampaignVerb {
  public:
-  CampaignVerb(const Settings& settings, Console& console) : settings_(settings), console_(console) {}
+  CampaignVerb(const Request& request, Console& console) : request_(request), console_(console) {}
 
   int go(const Hunter& hunt) {
-    if (settings_.flag("deterministic")) deterministic::ask_launcher_for_guest();
-    const std::string& file = settings_.arguments()[0];
+    if (request_.deterministic()) deterministic::ask_launcher_for_guest();
+    const std::string& file = request_.arguments[0];
     auto toml = read_file(file);
     if (!toml)
       return fail(
@@ -117,9 +116,9 @@ class CampaignVerb {
     matrix_ = std::move(matrix).value();
     for (campaign::Subject& target : matrix_.targets) locate_descriptions(file, target.options);
     for (RunSpec& run : matrix_.runs) locate_descriptions(file, run.options);
-    if (settings_.given("parallel")) matrix_.budget.parallel = settings_.number("parallel");
-    if (settings_.given("budget")) {
-      matrix_.budget.total = settings_.duration("budget");
+    if (request_.parallel.is_given()) matrix_.budget.parallel = request_.parallel();
+    if (request_.budget.is_given()) {
+      matrix_.budget.total = request_.budget();
       if (matrix_.budget.total <= Duration())
         return fail(Error::bad_input("--budget must be more than 0s", "try --budget 10m"), console_);
     }
@@ -127,22 +126,22 @@ class CampaignVerb {
     if (matrix_.hunt && !matrix_.hunt->regressions.empty())
       matrix_.hunt->regressions = beside(file, matrix_.hunt->regressions);
     if (matrix_.hunt) return hunt(std::move(matrix_), toml.value());
-    auto shard = shard_in(settings_);
+    auto shard = shard_in(request_);
     if (!shard) return fail(shard.error(), console_);
     shard_ = std::move(shard).value();
     warn_of_expired_failures(matrix_, console_);
     const auto configs = check_runs(file, matrix_, console_);
     if (auto ready = configs ? prepare_deployments(configs.value()) : configs.error(); !ready)
       return fail(ready.error(), console_);
-    if (auto tried = settings_.flag("dry-run") ? Result<void>() : try_logins(configs.value()); !tried)
+    if (auto tried = request_.dry_run() ? Result<void>() : consent().try_logins(configs.value()); !tried)
       return fail(tried.error(), console_);
     matrix_.tested = digest_of_tested(configs.value());
     // The result of a simulated campaign has the same bytes everywhere.
     if (!configs.value().empty()) matrix_.commit = tested_commit(matrix_);
     if (auto ready = prepare_guests(); !ready) return fail(ready.error(), console_);
-    history_ = settings_.given("history") ? settings_.text("history") : matrix_.history;
+    history_ = request_.history.is_given() ? request_.history() : matrix_.history;
     if (!history_.empty()) pace_ = campaign::pace_of(campaign::read_past_campaigns(history_, matrix_.name, &console_));
-    return settings_.flag("dry-run") ? dry_run() : run(toml.value());
+    return request_.dry_run() ? dry_run() : run(toml.value());
   }
 
  private:
@@ -174,14 +173,13 @@ class CampaignVerb {
     const bool says_yes = std::ranges::all_of(matrix_.runs, [&](const RunSpec& run) {
       return !strikes(run) || (run.options.contains("yes") && run.options.at("yes") == "true");
     });
-    const auto* const deployments = find_port<DeploymentPort>();
     std::set<std::string> plans;
     for (const runner::RunConfig& config : configs) {
-      const std::string plan = deployments == nullptr ? "" : deployments->plan(config);
+      const std::string plan = consent().plan(config);
       if (plan.empty() || !plans.insert(plan).second) continue;
-      if (settings_.flag("dry-run")) {
+      if (request_.dry_run()) {
         console_.note(plan);
-      } else if (auto agreed = confirm_run(config, says_yes, console_); !agreed) {
+      } else if (auto agreed = consent().ask(config, says_yes, console_); !agreed) {
         return Error::bad_input(agreed.error().message, "confirm with `yes = true` in the target, or FAULTLINE_YES=1");
       }
     }
@@ -196,13 +194,13 @@ class CampaignVerb {
     std::size_t live = 0, guests = 0;
     for (RunSpec& run : matrix_.runs) {
       if (matrix_.simulated(run)) continue;
-      if (settings_.flag("deterministic")) run.options["deterministic"] = "true";
+      if (request_.deterministic()) run.options["deterministic"] = "true";
       ++live;
       guests += is_deterministic(run) ? 1 : 0;
     }
     if (guests > 0 && guests == live && matrix_.budget.parallel_live == 0)
       matrix_.budget.parallel_live = parallel_of(matrix_.budget).all;
-    return guests == 0 || settings_.flag("dry-run") ? Result<void>() : deterministic::build_kernel_once(console_);
+    return guests == 0 || request_.dry_run() ? Result<void>() : deterministic::build_kernel_once(console_);
   }
 
   int dry_run() {
@@ -268,8 +266,8 @@ class CampaignVerb {
   }
 
   int run(const std::string& toml) {
-    const fs::path out = settings_.given("out")
-                             ? fs::path(settings_.text("out"))
+    const fs::path out = request_.out.is_given()
+                             ? fs::path(request_.out())
                              : campaign::new_directory_in(fs::path("campaigns") / matrix_.name, utc_compact());
     if (!fs::exists(out)) {
       if (auto enough = check_room(out, estimate_campaign(matrix_, shard_, nullptr, pace_)); !enough)
@@ -306,11 +304,11 @@ class CampaignVerb {
     const int code = campaign::final_exit_code(report.value());
     if (is_stale && code == 0) return fail(stale_pass_in(folder), console_);
     print_campaign(report.value(), out, console_);
-    if (settings_.flag("open")) open_in_browser(out / "index.html", console_);
+    if (request_.open()) open_in_browser(out / "index.html", console_);
     return end.failure && code != 1 ? end.failure->exit_code() : code;
   }
 
-  const Settings& settings_;
+  const Request& request_;
   Console& console_;
   Matrix matrix_;
   campaign::Shard shard_;
@@ -320,8 +318,8 @@ class CampaignVerb {
 
 }  // namespace
 
-int campaign_command(const Settings& settings, Console& console, const Hunter& hunt) {
-  return CampaignVerb(settings, console).go(hunt);
+int campaign_command(const Request& request, Console& console, const Hunter& hunt) {
+  return CampaignVerb(request, console).go(hunt);
 }
 
 }  // namespace faultline::cli

@@ -8,15 +8,15 @@ namespace faultline::cli {
 
 // The suite replaces `campaign` and `merge` by ones that also take hunts.
 Feature campaign_feature() {
-  const auto campaign = [](const Settings& settings, Console& console) {
+  const auto campaign = [](const Request& asked, Console& console) {
     const auto refuse_hunt = [&console](const auto&...) { return fail(require_feature("suite").error(), console); };
-    return campaign_command(settings, console, refuse_hunt);
+    return campaign_command(asked, console, refuse_hunt);
   };
-  const auto merge = [](const Settings& settings, Console& console) {
-    return merge_command(settings, console, [](const auto&...) { return require_feature("suite").error(); });
+  const auto merge = [](const Request& asked, Console& console) {
+    return merge_command(asked, console, [](const auto&...) { return require_feature("suite").error(); });
   };
-  const auto shrink = [](const Settings& settings, Console& console) {
-    return shrink_command(settings, console, [&] { return shrink_live(settings, console); });
+  const auto shrink = [](const Request& asked, Console& console) {
+    return shrink_command(asked, console, [&] { return shrink_live(asked, console); });
   };
   return {.name = "campaign",
           .commands = {{"campaign", campaign},

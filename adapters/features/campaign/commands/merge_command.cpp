@@ -157,28 +157,26 @@ Result<void> prepare_merged(const fs::path& out, const campaign::Matrix& matrix,
                             "choose a writable one with --out");
 }
 
-int merge_command(const Settings& settings, Console& console, const HuntMerger& merge_hunt) {
-  const fs::path out = settings.text("out");
+int merge_command(const Request& asked, Console& console, const HuntMerger& merge_hunt) {
+  const fs::path out = asked.out();
   std::string toml;
-  const auto matrix = plan_in(settings.arguments()[0], toml);
+  const auto matrix = plan_in(asked.arguments[0], toml);
   if (!matrix) return fail(matrix.error(), console);
-  if (auto may_write = check_output(out, Output::campaign, settings); !may_write)
-    return fail(may_write.error(), console);
-  const campaign::CampaignPages pages{
-      .out = out,
-      .history = settings.given("history") ? settings.text("history") : matrix.value().history,
-      .shard = {},
-      .stopped = {},
-      .renew_run = [&console](const fs::path& run) {
-        if (const auto renewed = renew_reports(run); !renewed)
-          console.note("its page keeps its old form: " + renewed.error().to_string());
-      }};
+  if (auto may_write = check_output(out, Output::campaign, asked); !may_write) return fail(may_write.error(), console);
+  const campaign::CampaignPages pages{.out = out,
+                                      .history = asked.history.is_given() ? asked.history() : matrix.value().history,
+                                      .shard = {},
+                                      .stopped = {},
+                                      .renew_run = [&console](const fs::path& run) {
+                                        if (const auto renewed = renew_reports(run); !renewed)
+                                          console.note("its page keeps its old form: " + renewed.error().to_string());
+                                      }};
   const auto report = matrix.value().hunt ? merge_hunt(matrix.value(), toml, pages)
-                                          : merge_matrices(matrix.value(), toml, settings.arguments(), pages, console);
+                                          : merge_matrices(matrix.value(), toml, asked.arguments, pages, console);
   if (!report) return fail(report.error(), console);
   if (auto done = campaign::readdress_reports(out); !done) console.error(done.error().to_string());
   print_campaign(report.value(), out, console);
-  if (settings.flag("open")) open_in_browser(out / "index.html", console);
+  if (asked.open()) open_in_browser(out / "index.html", console);
   return campaign::final_exit_code(report.value());
 }
 

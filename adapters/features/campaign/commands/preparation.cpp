@@ -10,17 +10,13 @@
 #include <cstdlib>
 #include <set>
 
-#include "adapters/cli/run/configure.hpp"
 #include "adapters/cli/run/features.hpp"
-#include "adapters/cli/targets/targets.hpp"
 #include "adapters/features/simulator/commands/simulated.hpp"
 #include "adapters/options/catalogue.hpp"
 #include "adapters/options/password.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
 #include "adapters/run/run_plan.hpp"
-#include "adapters/run/schedule_file.hpp"
-#include "deployment_port.hpp"
 #include "history/base/lower_case.hpp"
 #include "history/base/phrases.hpp"
 
@@ -29,40 +25,31 @@ namespace faultline::cli {
 using campaign::Matrix;
 using campaign::RunSpec;
 
-Result<void> try_logins(const std::vector<runner::RunConfig>& configs) {
-  const auto* const deployments = find_port<DeploymentPort>();
-  return deployments == nullptr ? Result<void>() : deployments->try_logins(configs);
-}
-
-Result<Settings> settings_of(const Matrix& matrix, const RunSpec& run) {
+Result<Request> settings_of(const Matrix& matrix, const RunSpec& run) {
   RunSpec seeded = without_idle_keys(run);
   seeded.has_fresh_seed = false;  // A configuration needs one, and any will do.
   std::vector<std::string> words = campaign::command_of(matrix, seeded);
   const VerbSpec& verb = *find_verb(words[0]);
   words.erase(words.begin());
-  return Settings::parse(verb, words);
+  return Request::parse(verb, words);
 }
 
 Result<std::optional<runner::RunConfig>> possible(const Matrix& matrix, const RunSpec& run, Console& console) {
-  auto settings = settings_of(matrix, run);
-  if (!settings) return settings.error();
+  auto asked = settings_of(matrix, run);
+  if (!asked) return asked.error();
   // Each run is a process, and what it is told can be seen by all.
   if (!kept_password().empty())
     return Error::bad_input("user: a campaign file must not contain a password",
                             "name the user alone, and give password-file, or ETCDCTL_PASSWORD in the environment");
   if (matrix.simulated(run)) {
-    auto simulated = sim_run_of(settings.value());
+    auto simulated = sim_run_of(asked.value());
     if (!simulated) return simulated.error();
     simulated.value().seed = run.seed;
     const auto drawn = cli::drawn(simulated.value());
     if (!drawn) return drawn.error();
     return std::optional<runner::RunConfig>();
   }
-  const bool has_schedule = settings.value().given("schedule");
-  const auto schedule =
-      has_schedule ? runner::read_schedule(schedule_path(settings.value()), known_nodes(settings.value())) : Schedule();
-  if (!schedule) return schedule.error();
-  const auto config = configure_run(settings.value(), has_schedule ? &schedule.value() : nullptr, console);
+  const auto config = resolve(asked.value(), console);
   if (!config) return config.error();
   const runner::SystemConfig& system = config.value().system;
   const bool is_usual = system.placement.is_supervised && system.binary.empty();
@@ -76,11 +63,10 @@ Result<std::optional<runner::RunConfig>> possible(const Matrix& matrix, const Ru
 
 // Only contents count, so that a checkout may move.
 std::string digest_of_tested(const std::vector<runner::RunConfig>& configs) {
-  const auto* const deployments = find_port<DeploymentPort>();
   std::set<std::string> files, parts;
   for (const runner::RunConfig& config : configs) {
     const runner::SystemConfig& system = config.system;
-    parts.insert(deployments == nullptr ? "" : deployments->hashed_actions(config));
+    parts.insert(consent().hashed_actions(config));
     files.insert(system.upgrades.begin(), system.upgrades.end());
     if (const auto& described = system.description) {
       files.insert(described->file);
@@ -135,8 +121,8 @@ Result<void> require_systems(const std::string& path, const Matrix& matrix) {
   return problems.empty() ? Result<void>() : Error::bad_input(join(problems, "\n"));
 }
 
-Result<campaign::Shard> shard_in(const Settings& settings) {
-  return campaign::shard_of(settings.text("shard"), [](std::string_view name) {
+Result<campaign::Shard> shard_in(const Request& asked) {
+  return campaign::shard_of(asked.shard(), [](std::string_view name) {
     const char* text = std::getenv(std::string(name).c_str());
     return text == nullptr ? std::nullopt : std::optional<std::string>(text);
   });

@@ -8,13 +8,11 @@
 
 namespace faultline::cli {
 
-// The settings with which the run will be started.
-Result<Settings> settings_of(const campaign::Matrix& matrix, const campaign::RunSpec& run);
+// The request with which the run will be started.
+Result<Request> settings_of(const campaign::Matrix& matrix, const campaign::RunSpec& run);
 // What `run` or `sim` would say to it. Returns the configuration of a live run.
 Result<std::optional<runner::RunConfig>> possible(const campaign::Matrix& matrix, const campaign::RunSpec& run,
                                                   Console& console);
-// See DeploymentPort.
-Result<void> try_logins(const std::vector<runner::RunConfig>& configs);
 // See Matrix::tested. Empty without a live run.
 std::string digest_of_tested(const std::vector<runner::RunConfig>& configs);
 // Warns of each [[known]] table whose date has passed.
@@ -22,6 +20,6 @@ void warn_of_expired_failures(const campaign::Matrix& matrix, Console& console);
 // Bad input: a live target with runs names no system. Stored campaigns may have such targets, which meant raftd.
 Result<void> require_systems(const std::string& path, const campaign::Matrix& matrix);
 // By --shard, or by the environment.
-Result<campaign::Shard> shard_in(const Settings& settings);
+Result<campaign::Shard> shard_in(const Request& asked);
 
 }  // namespace faultline::cli

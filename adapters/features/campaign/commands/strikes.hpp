@@ -3,19 +3,18 @@
 
 #include <algorithm>
 
-#include "adapters/options/settings.hpp"
+#include "adapters/options/request.hpp"
 
 namespace faultline::cli {
 
-inline bool names_faults_in_place(const Settings& settings) {
+inline bool names_faults_in_place(const Request& asked) {
   const auto is_fault = [](const std::string& name) { return name != "none"; };
-  return settings.given("endpoints") && settings.given("nemesis") &&
-         std::ranges::any_of(settings.list("nemesis"), is_fault);
+  return asked.endpoints.is_given() && asked.nemesis.is_given() && std::ranges::any_of(asked.nemesis(), is_fault);
 }
 
 // By a command, actions or faults.
-inline bool strikes_deployment(const Settings& settings) {
-  return settings.given("command") || settings.given("actions-file") || names_faults_in_place(settings);
+inline bool strikes_deployment(const Request& asked) {
+  return asked.command.is_given() || asked.actions_file.is_given() || names_faults_in_place(asked);
 }
 
 }  // namespace faultline::cli

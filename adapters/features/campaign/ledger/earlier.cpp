@@ -9,7 +9,7 @@
 #include <span>
 #include <utility>
 
-#include "history/raft/raft_rules.hpp"
+#include "history/notes/raft/raft_rules.hpp"
 #include "lost_faults.hpp"
 #include "reports/identity.hpp"
 

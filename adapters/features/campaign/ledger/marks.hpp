@@ -5,7 +5,7 @@
 
 #include <set>
 
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "reports/campaign_report.hpp"
 
 namespace faultline::campaign {

@@ -2,6 +2,7 @@
 
 #include <faultline/rng.hpp>
 #include <faultline/text.hpp>
+#include <faultline/workload.hpp>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -308,6 +309,10 @@ std::vector<std::string> command_of(const Matrix& matrix, const RunSpec& run) {
 }
 
 RunSpec without_idle_keys(RunSpec run) {
+  if (run.options.contains("workload")) {
+    const auto workload = find_workload(run.options.at("workload"));
+    if (workload && !are_held(workload.value().objects)) run.options.erase("ttl");
+  }
   const bool has_schedule = run.options.contains("schedule");
   if (!has_schedule && !run.options.contains("nemesis")) return run;
   std::vector<std::string> groups = has_schedule ? std::vector<std::string>() : split(run.options.at("nemesis"), ',');

@@ -124,7 +124,8 @@ Result<std::vector<KnownFinding>> read_known_findings(std::string_view path, std
 // What follows `faultline`, but for --json and --out.
 std::vector<std::string> command_of(const Matrix& matrix, const RunSpec& run);
 
-// A key of `set` holds for all runs of a matrix, but `run` refuses one for a fault that it does not have.
+// A key of `set` holds for all runs of a matrix, but `run` refuses one for a fault that it does not have. The same goes
+// for `ttl` and a workload without leases.
 RunSpec without_idle_keys(RunSpec run);
 
 inline bool is_deterministic(const RunSpec& run) {

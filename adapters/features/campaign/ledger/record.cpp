@@ -11,9 +11,9 @@
 #include <faultline/formats.hpp>
 
 #include "goal_json.hpp"
-#include "history/causes/rust_names.hpp"
-#include "history/raft/raft_rules.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/causes/rust_names.hpp"
+#include "history/notes/raft/raft_rules.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "reports/outcome.hpp"
 #include "reports/stored/verdict.hpp"
 #include "run_options.hpp"

@@ -1,7 +1,7 @@
 #include "call_sweep.hpp"
 
 #include "history/base/glob.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "nemesis/effects.hpp"
 #include "nemesis/episode_records.hpp"
 #include "nemesis/suite/walks/vocabulary.hpp"

@@ -139,7 +139,7 @@ class Confirmer {
     Reproducer next = reproducer_;
     next.episode = shifted(std::move(next.episode), shift);
     ++started_;
-    if (next.run.is_deterministic) next.run.seed += result_.before.replays + started_;
+    if (next.run.deterministic()) next.run.seed.set(next.run.seed() + result_.before.replays + started_);
     return next;
   }
 
@@ -147,8 +147,7 @@ class Confirmer {
   [[nodiscard]] std::string keep(const Trial& trial, const std::string& focus) const {
     if (trial.outcome.directory.empty()) return {};
     const auto directory = runner::RunDirectory::create(request_.out, "replay", utc_compact());
-    const auto kept =
-        directory ? keep_trial(trial, directory.value().path(), focus, request_.read_options) : directory.error();
+    const auto kept = directory ? keep_trial(trial, directory.value().path(), focus) : directory.error();
     if (kept) return directory.value().path().string();
     console_.error(kept.error().to_string());
     return {};

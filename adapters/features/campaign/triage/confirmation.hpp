@@ -13,7 +13,6 @@ struct ConfirmRequest {
   bool measures_rate = false;        // After a recurrence, runs go on until the rate is known well enough.
   std::size_t at_once = 1;
   std::filesystem::path out;  // for the runs that are kept
-  ReadOptionsFile read_options;
 };
 
 struct Confirmation {

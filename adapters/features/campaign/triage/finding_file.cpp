@@ -67,34 +67,33 @@ toml::table finding_table(const Reproducer& reproducer) {
   return table;
 }
 
-// Without what belongs to one machine, or follows from the faults.
 toml::table run_table(const Reproducer& reproducer, const fs::path& directory, const fs::path& root) {
-  toml::table table = parse_toml(reproducer.run.fitted_to(reproducer.episode).to_toml());
-  for (const char* name : {"system", "compose"}) {
-    if (!table.contains(name)) continue;
+  cli::Request run = reproducer.request();
+  for (cli::Option* file : {&run.system, &run.compose}) {
+    if (!file->is_given()) continue;
     std::error_code ignored;
-    const fs::path whole = fs::weakly_canonical(fs::absolute(table[name].value_or(std::string())), ignored);
+    const fs::path whole = fs::weakly_canonical(fs::absolute(file->text()), ignored);
     const bool moves_along = !fs::relative(whole, root, ignored).string().starts_with("..");
-    table.insert_or_assign(name, (moves_along ? fs::relative(whole, directory, ignored) : whole).string());
+    file->set(moves_along ? fs::relative(whole, directory, ignored) : whole);
   }
-  for (const char* name : {"out", "threads", "memory-limit", "landmarks", "require-faults"}) table.erase(name);
-  for (auto entry = table.begin(); entry != table.end();) {
-    const bool is_unset_flag = entry->second.value_exact<bool>() == false;
-    entry = is_unset_flag ? table.erase(entry) : std::next(entry);
+  for (const cli::OptionSpec& row : run.verb->options) {
+    if (!run[row.name].is_asked_for()) run[row.name].unset();
   }
-  return table;
+  run = run.including({run.out.cleared(), run.threads.cleared(), run.memory_limit.cleared(), run.landmarks.cleared(),
+                       run.require_faults.cleared()});
+  return parse_toml(run.to_toml(/*with_defaults=*/false));
 }
 
 class FindingFileReader {
  public:
   FindingFileReader(fs::path file, toml::table table) : file_(std::move(file)), table_(std::move(table)) {}
 
-  Result<Reproducer> read(const ReadOptionsFile& read_options) {
+  Result<Reproducer> read() {
     if (!table_["finding"].is_table() || (table_["version"] != 1 && table_["version"] != 2))
       return Error::bad_input(file_.string() + ": this is not a saved finding of format version 1 or 2",
                               "`faultline replay BUNDLE --save DIR` writes one");
-    auto settings = read_options(file_, "run");
-    if (!settings) return settings.error();
+    auto request = read_stored_request(file_, "run");
+    if (!request) return request.error();
     const toml::table& finding = *table_["finding"].as_table();
     const bool has_episodes = table_["version"] == 2;
     if (has_episodes) {
@@ -105,8 +104,8 @@ class FindingFileReader {
     allow_keys(finding, {"cause", "class", "signature", "replays", "recurred", "pending", "tolerates", "steps",
                          "needed", "unneeded", "image-replays", "image-recurred", "may-refuse", "struck-call"});
 
-    Reproducer reproducer{.run = std::move(settings).value(), .episode = has_episodes ? episodes() : faults()};
-    reproducer.episode.seed = reproducer.run.seed;
+    Reproducer reproducer{.run = std::move(request).value(), .episode = has_episodes ? episodes() : faults()};
+    reproducer.episode.seed = reproducer.run.seed();
     reproducer.rounds = std::max<std::size_t>(1, count(table_, "rounds", most_rounds));
     reproducer.rate.replays = count(finding, "replays", most_replays);
     reproducer.rate.recurred = count(finding, "recurred", reproducer.rate.replays);
@@ -205,10 +204,10 @@ class FindingFileReader {
 
 }  // namespace
 
-Result<Reproducer> read_finding_file(const fs::path& file, const ReadOptionsFile& read_options) try {
+Result<Reproducer> read_finding_file(const fs::path& file) try {
   const auto text = read_file(file);
   if (!text) return text.error();
-  return FindingFileReader(file, parse_toml(text.value(), file.string())).read(read_options);
+  return FindingFileReader(file, parse_toml(text.value(), file.string())).read();
 } catch (const toml::parse_error& error) {
   return Error::bad_input(
       fmt::format("{}:{}: error: {}", file.string(), error.source().begin.line, without_escapes(error.description())));

@@ -10,7 +10,7 @@ namespace faultline::triage {
 inline constexpr const char* finding_file = "finding.toml";
 
 // The error names the file and the line.
-Result<Reproducer> read_finding_file(const std::filesystem::path& file, const ReadOptionsFile& read_options);
+Result<Reproducer> read_finding_file(const std::filesystem::path& file);
 
 // The description is named by a path relative to the file if it is below `root`, so that they can move together; the
 // default is the file's own directory. REQUIRES: the reproducer has one finding.

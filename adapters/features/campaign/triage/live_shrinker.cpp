@@ -20,12 +20,11 @@ constexpr std::size_t most_rounds_tried = 10, most_other_findings = 10, most_spa
 }  // namespace
 
 LiveShrinker::LiveShrinker(Reproducer original, FaultTimeline timeline, ShrinkBudget budget, std::filesystem::path out,
-                           ReadOptionsFile read_options, Progress& console)
+                           Progress& console)
     : original_(std::move(original)),
       timeline_(std::move(timeline)),
       budget_(budget),
       out_(std::move(out)),
-      read_options_(std::move(read_options)),
       console_(console),
       trials_(out_ / fmt::format(".shrink-{:x}", random_seed())) {
   original_.rate = {};
@@ -33,7 +32,8 @@ LiveShrinker::LiveShrinker(Reproducer original, FaultTimeline timeline, ShrinkBu
   const Instant seen = evident_at(original_.findings.front());
   const bool is_first =
       std::ranges::none_of(original_.companions, [&](const Finding& other) { return evident_at(other) < seen; });
-  if (is_first && !is_exact() && original_.run.can_check_online) original_.run.is_online = true;
+  if (is_first && !is_exact() && cli::can_check_online(cli::recorded_config(original_.run)))
+    original_.run.online.set(true);
 }
 
 bool LiveShrinker::is_past(double share_of_time) const {
@@ -66,7 +66,7 @@ LiveShrinker::Candidate& LiveShrinker::candidate_for(const Faults& faults) {
   FaultTimeline::Episode episode = timeline_.episode(faults);
   reproducer.episode.decisions = std::move(episode.decisions);
   const auto fitting =
-      static_cast<std::size_t>(original_.run.time_limit / std::max<Duration>(episode.length, seconds(1)));
+      static_cast<std::size_t>(original_.run.time_limit() / std::max<Duration>(episode.length, seconds(1)));
   reproducer.rounds = std::clamp<std::size_t>(fitting, 1, most_rounds_tried);
   return candidate;
 }
@@ -78,13 +78,13 @@ void LiveShrinker::start(Candidate& candidate) {
     if (has_recurred || trial.kind == Trial::Kind::missed) candidate.reproducer.rate.add(has_recurred);
     count(trial);
     if (trial.kind == Trial::Kind::missed && trial.outcome.findings.empty()) {
-      const auto played = runner::read_schedule(trial.outcome.directory + "/schedule.json", {});
+      const auto played = runner::read_schedule(trial.outcome.directory + "/schedule.json");
       if (played) candidate.passed = played.value().episodes;
     }
     if (trial.stopped_at_another_finding()) {
       // All runs now go to their end, and this one is made up for.
-      original_.run.is_online = false;
-      for (Candidate& each : candidates_) each.reproducer.run.is_online = false;
+      original_.run.online.set(false);
+      for (Candidate& each : candidates_) each.reproducer.run.online.set(false);
       ++candidate.spare_runs;
     }
     if (!has_recurred) return;
@@ -131,9 +131,8 @@ void LiveShrinker::count(const Trial& trial) {
     original_.add_companion(finding);
     result_.others.emplace_back(finding, kept);
   }
-  if (auto copied = result_.others.size() > before
-                        ? keep_trial(trial, kept, result_.others.back().first.cause, read_options_)
-                        : Result<void>();
+  if (auto copied =
+          result_.others.size() > before ? keep_trial(trial, kept, result_.others.back().first.cause) : Result<void>();
       !copied)
     failure_ = copied.error();
 }
@@ -159,7 +158,7 @@ void LiveShrinker::keep_if_smaller(const Trial& trial, bool is_first) {
   if (!is_first && !is_better) return;
   has_kept_own_cause_ = has_own_cause;
   result_.injected = std::move(injected);
-  if (auto kept = keep_trial(trial, out_ / "shrunk", finding.cause, read_options_); !kept) failure_ = kept.error();
+  if (auto kept = keep_trial(trial, out_ / "shrunk", finding.cause); !kept) failure_ = kept.error();
 }
 
 void LiveShrinker::try_each(const std::vector<Candidate*>& candidates, std::size_t attempts) {
@@ -193,9 +192,9 @@ void LiveShrinker::search_likely() {
 // A run that was live, or whose programs have changed, may need another seed.
 void LiveShrinker::search_seed() {
   constexpr std::size_t most_seeds = 10;
-  const std::uint64_t first = original_.run.seed;
+  const std::uint64_t first = original_.run.seed();
   for (std::size_t n = 0; n < most_seeds && best_ == nullptr; ++n) {
-    original_.run.seed = first + n;
+    original_.run.seed.set(first + n);
     try_each({&candidates_.emplace_back(Candidate{original_.episode.decisions, original_, 0, true})}, 1);
   }
 }
@@ -284,7 +283,7 @@ std::optional<EpisodeTrial> LiveShrinker::screen(const Episodes& episodes) {
 void LiveShrinker::search_episodes() {
   // The run that found it may have had only the rest of a hunt's budget.
   const bool has_walks = !original_.episode.episodes.back().walk.empty();
-  original_.run.time_limit = std::max<Duration>(original_.run.time_limit, seconds(has_walks ? 120 : 30));
+  original_.run.time_limit.set(std::max<Duration>(original_.run.time_limit(), seconds(has_walks ? 120 : 30)));
   const ShrunkEpisodes shrunk =
       shrink_episodes(timeline_.cut(original_.episode).episodes, std::bind_front(&LiveShrinker::play, this),
                       std::bind_front(&LiveShrinker::screen, this));
@@ -329,7 +328,7 @@ void LiveShrinker::find_single_round() {
   if (result_.injected.decisions.size() <= in_one_round || best_->reproducer.rounds == 1) return;
   Reproducer once = best_->reproducer;
   once.rounds = 1;
-  once.run.time_limit = std::chrono::floor<seconds>(timeline_.episode(best_->faults).length) + seconds(3);
+  once.run.time_limit.set(std::chrono::floor<seconds>(timeline_.episode(best_->faults).length) + seconds(3));
   try_variant(once, 2 * result_.injected.decisions.size() / in_one_round, true);
 }
 
@@ -339,14 +338,15 @@ void LiveShrinker::try_disk_images() {
   const std::vector<std::string> groups = runner::packages_of(variant.episode);
   const auto has = [&](const char* group) { return std::ranges::count(groups, group) > 0; };
   if (!has("power") || has("crash") || has("disk") || has("slow-sync")) return;
-  if (std::exchange(variant.run.uses_disk_images, true) || !live::disk_images_work()) return;
+  if (variant.uses_disk_images() || !live::disk_images_work()) return;
+  variant.run.fault_keys["power.mechanism"] = "image";
   best_->reproducer.rate_on_images = try_variant(variant, attempts() + 1, false);
 }
 
 // The result keeps the sampled values, because its rate was measured with them.
 void LiveShrinker::reset_parameters() {
-  if (original_.run.description.empty()) return;
-  const auto described = systems::read_description(original_.run.description, original_.run.parameters);
+  if (!original_.run.is_described()) return;
+  const auto described = systems::read_description(original_.run.description_path(), original_.run.parameters);
   if (!described) return;
   const std::size_t needed = std::max<std::size_t>(3, attempts());
   for (const systems::Parameter& parameter : described.value().parameters) {

@@ -42,7 +42,7 @@ class LiveShrinker {
   // The smallest failing run is kept in OUT/shrunk, and those with other causes in OUT/other-N.
   // REQUIRES: `original` has one finding, and `timeline` is of its run.
   LiveShrinker(Reproducer original, FaultTimeline timeline, ShrinkBudget budget, std::filesystem::path out,
-               ReadOptionsFile read_options, Progress& console);
+               Progress& console);
 
   Result<ShrunkFinding> run();
 
@@ -80,7 +80,7 @@ class LiveShrinker {
   // Runs a variant of the best candidate until it recurs.
   Recurrence try_variant(const Reproducer& variant, std::size_t attempts, bool keeps_run);
 
-  [[nodiscard]] bool is_exact() const { return original_.run.is_deterministic; }
+  [[nodiscard]] bool is_exact() const { return original_.run.deterministic(); }
   [[nodiscard]] bool is_past(double share_of_time) const;
   [[nodiscard]] bool is_search_over() const;
   // How often a candidate must miss before it is rejected.
@@ -90,7 +90,6 @@ class LiveShrinker {
   const FaultTimeline timeline_;
   const ShrinkBudget budget_;
   const std::filesystem::path out_;
-  const ReadOptionsFile read_options_;
   Progress& console_;
   Stopwatch watch_;
   std::list<Candidate> candidates_;

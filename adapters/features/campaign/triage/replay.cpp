@@ -16,7 +16,7 @@ void Replay::count(const Trial& trial) {
   if (has_recurred_ || trial.kind == Trial::Kind::missed) reproducer_.rate.add_later(has_recurred_);
   const Finding* again = reproducer_.recurrence_in(trial.outcome.findings);
   if (again != nullptr && !reproducer_.has_cause_of(*again)) other_cause_ = finding_name(*again);
-  if (reproducer_.run.is_deterministic) ++reproducer_.run.seed;
+  if (reproducer_.run.deterministic()) reproducer_.run.seed.set(reproducer_.run.seed() + 1);
 }
 
 std::string Replay::summary() const {

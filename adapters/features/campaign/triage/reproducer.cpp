@@ -10,12 +10,11 @@
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/system.hpp"
 #include "adapters/run/results/run_directory.hpp"
-#include "adapters/run/run_config.hpp"
 #include "adapters/run/schedule_file.hpp"
 #include "call_sweep.hpp"
 #include "finding_file.hpp"
 #include "history/base/phrases.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "reports/outcome.hpp"
 
 namespace faultline::triage {
@@ -73,12 +72,11 @@ Result<void> has_finding_named(const Reproducer& reproducer, const std::string& 
   return name.empty() ? Result<void>() : keep_findings_named(outcome, name);
 }
 
-Result<Reproducer> from_directory(const fs::path& directory, const std::string& name,
-                                  const ReadOptionsFile& read_options) {
+Result<Reproducer> from_directory(const fs::path& directory, const std::string& name) {
   if (std::error_code ignored; !fs::exists(directory / finding_file, ignored))
-    return read_recorded_run(directory, name, read_options);
-  auto saved = read_finding_file(directory / finding_file, read_options);
-  if (saved && !has_finding_named(saved.value(), name)) return read_recorded_run(directory, name, read_options);
+    return read_recorded_run(directory, name);
+  auto saved = read_finding_file(directory / finding_file);
+  if (saved && !has_finding_named(saved.value(), name)) return read_recorded_run(directory, name);
   return saved;
 }
 
@@ -109,10 +107,36 @@ void learn_from_directory(Reproducer& reproducer, const fs::path& directory) {
 
 }  // namespace
 
+Result<cli::Request> read_stored_request(const fs::path& file, std::string_view section) {
+  auto stored = cli::Request::from_file(file, section);
+  if (stored && !stored.value().seed.is_given()) stored.value().seed.set(1);
+  return stored;
+}
+
+cli::Request movable_request(cli::Request stored) {
+  stored.out.unset();
+  if (stored.schedule.is_given()) stored.schedule.set(fs::path(stored.schedule()).filename());
+  return stored;
+}
+
+cli::Request Reproducer::request() const {
+  // A key of another fault group, and a list of actions, would each ask for faults that the schedule no longer has.
+  const std::vector<std::string> groups = runner::packages_of(episode);
+  cli::Request fitted = run;
+  std::erase_if(fitted.fault_keys,
+                [&](const auto& key) { return !std::ranges::contains(groups, split(key.first, '.')[0]); });
+  fitted.nemesis.set(groups.empty() ? "none" : join(groups, ","));
+  if (!run.endpoints.is_given()) fitted.actions.unset();
+  // The rate of a finding includes the runs in which a trigger does not come.
+  fitted.require_faults.set("none");
+  fitted.schedule.unset();
+  return fitted;
+}
+
 const Finding* Reproducer::recurrence_in(const std::vector<Finding>& seen) const {
   if (const auto same = std::ranges::find_first_of(seen, findings, same_finding); same != seen.end()) return &*same;
   // Each class of the workload mvcc is a guarantee of its own.
-  if (run.config && run.config->mvcc) return nullptr;
+  if (run.workload() == "mvcc") return nullptr;
   for (const Finding& finding : seen) {
     const std::string_view property = property_with_varying_causes(finding);
     if (property.empty() || find_same(companions, finding) != nullptr) continue;
@@ -162,11 +186,11 @@ std::vector<FindingAccount::Trial> Reproducer::trials() const {
   return all;
 }
 
-Result<Reproducer> read_recorded_run(const fs::path& directory, std::string name, const ReadOptionsFile& read_options) {
+Result<Reproducer> read_recorded_run(const fs::path& directory, std::string name) {
   if (const auto opened = runner::RunDirectory::open(directory); !opened) return opened.error();
-  auto settings = read_options(directory / "run.toml", {});
-  if (!settings) return settings.error();
-  auto schedule = runner::read_schedule(directory / "schedule.json", {});
+  auto request = read_stored_request(directory / "run.toml");
+  if (!request) return request.error();
+  auto schedule = runner::read_schedule(directory / "schedule.json");
   if (!schedule) return schedule.error();
   RunOutcome outcome = outcome_in(directory);
   const std::vector<Finding> all = outcome.findings;
@@ -175,7 +199,7 @@ Result<Reproducer> read_recorded_run(const fs::path& directory, std::string name
     name = own;
   if (auto kept = name.empty() ? Result<void>() : keep_findings_named(outcome, name); !kept) return kept.error();
   // Runs of earlier versions name the node that led.
-  Reproducer reproducer{.run = std::move(settings).value(),
+  Reproducer reproducer{.run = std::move(request).value(),
                         .episode = aimed_at_roles(std::move(schedule).value()),
                         .findings = outcome.findings,
                         .rate = stored_rate(directory, outcome.findings)};
@@ -183,14 +207,13 @@ Result<Reproducer> read_recorded_run(const fs::path& directory, std::string name
   return reproducer;
 }
 
-Result<Reproducer> read_reproducer(const fs::path& source, const std::string& name,
-                                   const ReadOptionsFile& read_options) {
+Result<Reproducer> read_reproducer(const fs::path& source, const std::string& name) {
   if (std::error_code ignored; !fs::is_directory(source, ignored) && source.extension() == ".toml") {
-    auto saved = read_finding_file(source, read_options);
+    auto saved = read_finding_file(source);
     if (auto named = saved ? has_finding_named(saved.value(), name) : Result<void>(); !named) return named.error();
     return saved;
   }
-  auto reproducer = from_directory(source, name, read_options);
+  auto reproducer = from_directory(source, name);
   if (!reproducer) return reproducer;
   learn_from_directory(reproducer.value(), source);
   // The bundles of a hunt are in its findings/ID, and its state has its other findings.
@@ -207,9 +230,9 @@ Result<Reproducer> read_reproducer(const fs::path& source, const std::string& na
   return reproducer;
 }
 
-void store_rate(const fs::path& directory, const Reproducer& reproducer, const ReadOptionsFile& read_options) {
+void store_rate(const fs::path& directory, const Reproducer& reproducer) {
   // The file is read anew, because the caller's copy may have the options of one replay.
-  if (auto saved = read_finding_file(directory / finding_file, read_options);
+  if (auto saved = read_finding_file(directory / finding_file);
       saved && find_same(reproducer.findings, saved.value().findings.front()) != nullptr) {
     saved.value().rate = reproducer.rate;
     (void)write_finding_file(directory / finding_file, saved.value()).ok();
@@ -227,11 +250,11 @@ void cut_at_finding(Reproducer& reproducer, const FaultTimeline& timeline) {
   using std::chrono::seconds;
   reproducer.episode = timeline.cut(std::move(reproducer.episode));
   const Duration seen = evident_at(reproducer.findings.front()).time_since_epoch();
-  const Duration limit = reproducer.run.time_limit;
+  const Duration limit = reproducer.run.time_limit();
   if (seen >= limit) return;
   // Faults that wait for the cluster's recovery come later in a slower run.
   const Duration enough = std::chrono::ceil<seconds>(std::max(seen, Duration()) * 5 / 4) + seconds(3);
-  if (enough < limit && !reproducer.episode.decisions.empty()) reproducer.run.time_limit = enough;
+  if (enough < limit && !reproducer.episode.decisions.empty()) reproducer.run.time_limit.set(enough);
 }
 
 void lead_with_last_episode(Reproducer& reproducer) {
@@ -240,7 +263,7 @@ void lead_with_last_episode(Reproducer& reproducer) {
   if (episodes.empty()) return;
   const Schedule last = repeated({.episodes = {episodes.back()}}, repetitions);
   episodes.insert(episodes.begin(), last.episodes.begin(), last.episodes.end());
-  reproducer.run.time_limit = std::max<Duration>(2 * reproducer.run.time_limit, std::chrono::minutes(1));
+  reproducer.run.time_limit.set(std::max<Duration>(2 * reproducer.run.time_limit(), std::chrono::minutes(1)));
 }
 
 bool is_bundle(const fs::path& directory) {

@@ -8,8 +8,8 @@
 
 #include <filesystem>
 
+#include "adapters/configure/resolve.hpp"
 #include "nemesis/fault_timeline.hpp"
-#include "recorded_options.hpp"
 #include "reports/identity.hpp"
 #include "rules/episode_shrinker.hpp"
 #include "rules/needed_steps.hpp"
@@ -18,7 +18,7 @@
 namespace faultline::triage {
 
 struct Reproducer {
-  RecordedOptions run;
+  cli::Request run = cli::Request();
   Schedule episode = {};
   std::size_t rounds = 1;              // how often one run performs the episode
   std::vector<Finding> findings = {};  // any of them is a recurrence; empty if the run had none
@@ -32,6 +32,9 @@ struct Reproducer {
   StepNames steps = {};
   Dependence dependence = {};
 
+  // The run's request without what its faults contradict. The caller adds the schedule.
+  [[nodiscard]] cli::Request request() const;
+  [[nodiscard]] bool uses_disk_images() const { return run.fault_key("power.mechanism") == "image"; }
   [[nodiscard]] Schedule schedule() const { return repeated(episode, rounds); }
   // Returns the finding of a replay that is a recurrence, or null: one with the same cause, or else one that breaks the
   // same property and is no companion.
@@ -52,16 +55,19 @@ struct Reproducer {
   [[nodiscard]] std::vector<FindingAccount::Trial> trials() const;
 };
 
+// A run.toml, or only the table `section` of a file, with a seed in any case.
+Result<cli::Request> read_stored_request(const std::filesystem::path& file, std::string_view section = {});
+
+// For a run directory that moves: later runs do not go to its old place, and its schedule is the one beside it.
+cli::Request movable_request(cli::Request stored);
+
 // Reads a run directory, a bundle or a saved finding. `name` selects among the findings, as --finding does; empty selects
 // a bundle's own finding, or all findings of a run.
-Result<Reproducer> read_reproducer(const std::filesystem::path& source, const std::string& name,
-                                   const ReadOptionsFile& read_options);
+Result<Reproducer> read_reproducer(const std::filesystem::path& source, const std::string& name);
 // The same for the run in a directory as it happened, whatever its saved finding says about the faults.
-Result<Reproducer> read_recorded_run(const std::filesystem::path& directory, std::string name,
-                                     const ReadOptionsFile& read_options);
+Result<Reproducer> read_recorded_run(const std::filesystem::path& directory, std::string name);
 // Stores its rate in the directory that it was read from, if that can be written.
-void store_rate(const std::filesystem::path& directory, const Reproducer& reproducer,
-                const ReadOptionsFile& read_options);
+void store_rate(const std::filesystem::path& directory, const Reproducer& reproducer);
 
 // Drops the faults after the finding, and ends the run soon after it. REQUIRES: it has one finding, of this run.
 void cut_at_finding(Reproducer& reproducer, const FaultTimeline& timeline);

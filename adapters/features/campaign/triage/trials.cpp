@@ -16,12 +16,12 @@ namespace fs = std::filesystem;
 Result<void> write_trial_files(const Reproducer& reproducer, const fs::path& directory) {
   std::error_code ignored;
   fs::create_directories(directory, ignored);
-  RecordedOptions options = reproducer.run.fitted_to(reproducer.episode);
-  if (!options.has_endpoints) options.schedule = "schedule.json";
-  options.out = directory / "runs";
+  cli::Request options = reproducer.request();
+  if (!options.endpoints.is_given()) options.schedule.set("schedule.json");
+  options.out.set(directory / "runs");
   if (auto written = write_file(directory / "schedule.json", to_json(to_value(reproducer.schedule())) + "\n"); !written)
     return written;
-  return write_file(directory / "run.toml", options.to_toml());
+  return write_file(directory / "run.toml", options.to_toml(/*with_defaults=*/false));
 }
 
 class NoProgress final : public Progress {
@@ -39,7 +39,7 @@ Trial judge_trial(const Reproducer& reproducer, RunOutcome outcome) {
     trial.why = "the run was interrupted";
   } else if (reproducer.is_shown_by(seen.findings)) {
     trial.kind = Trial::Kind::recurred;
-  } else if (!seen.findings.empty() && reproducer.run.is_online && !reproducer.run.keeps_going) {
+  } else if (!seen.findings.empty() && reproducer.run.online() && !reproducer.run.keep_going()) {
     trial.kind = Trial::Kind::undecided;
     trial.why = "they stopped at another finding";
   } else if (!seen.harness_error.empty() || seen.directory.empty()) {
@@ -60,7 +60,7 @@ Trials::~Trials() {
 }
 
 void Trials::start(Reproducer reproducer, std::function<void(const Trial&)> then) {
-  if (keeps_going_ && reproducer.run.is_online) reproducer.run.keeps_going = true;
+  if (keeps_going_ && reproducer.run.online()) reproducer.run.keep_going.set(true);
   const auto report = [this, reproducer, then = std::move(then)](const RunOutcome& outcome) {
     const Trial trial = judge_trial(reproducer, outcome);
     has_reported_ = true;
@@ -75,7 +75,7 @@ void Trials::start_process(const Reproducer& reproducer, ReportOutcome report) {
   const fs::path directory = scratch_ / std::to_string(++started_);
   if (auto written = write_trial_files(reproducer, directory); !written) return pool_.fail_with(written.error());
   // A run bounds its own waits, so this limit only ends one that hangs.
-  const Duration limit = reproducer.run.time_limit * 4 + std::chrono::minutes(15);
+  const Duration limit = reproducer.run.time_limit() * 4 + std::chrono::minutes(15);
   pool_.start(campaign::own_command({"run", (directory / "run.toml").string()}), directory, limit,
               [directory, report = std::move(report)](const campaign::EndedJob& ended) {
                 report(read_outcome(ended.child.printed()));
@@ -95,24 +95,23 @@ void Trials::finish(const std::function<bool()>& is_enough, const std::function<
   is_cancelling_ = false;
 }
 
-Result<void> keep_trial(const Trial& trial, const fs::path& to, const std::string& focus,
-                        const ReadOptionsFile& read_options) {
+Result<void> keep_trial(const Trial& trial, const fs::path& to, const std::string& focus) {
   std::error_code error;
   if (auto removed = live::remove_tree(to); !removed) return removed;
   fs::create_directories(to.parent_path(), error);
   fs::copy(trial.outcome.directory, to, fs::copy_options::recursive | fs::copy_options::copy_symlinks, error);
   if (error) return Error::environment(fmt::format("{}: cannot keep the run there: {}", to.string(), error.message()));
-  // Its configuration must not send later runs into the scratch directory.
-  auto options = read_options(to / "run.toml", {});
+  auto options = read_stored_request(to / "run.toml");
   if (!options) return options.error();
-  options.value().out.clear();
-  options.value().schedule = options.value().schedule.filename();
-  if (auto written = write_file(to / "run.toml", options.value().to_toml()); !written) return written;
+  options.value() = movable_request(std::move(options).value());
+  if (auto written = write_file(to / "run.toml", options.value().to_toml(/*with_defaults=*/false)); !written)
+    return written;
   // After an interrupt the check would be cut short, and a run that did not start has no history.
   const auto directory = runner::RunDirectory::open(to);
   if (interrupts() > 0 || !directory) return {};
   NoProgress quiet;
-  const auto run = runner::conclude_recorded(*options.value().config, directory.value(), quiet, {}, {.focus = focus});
+  const auto run =
+      runner::conclude_recorded(cli::recorded_config(options.value()), directory.value(), quiet, {}, {.focus = focus});
   return run ? Result<void>() : run.error();
 }
 

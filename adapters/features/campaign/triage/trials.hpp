@@ -60,7 +60,6 @@ class Trials {
 
 // Copies the directory of a trial to `to`, which it replaces, and writes its pages anew for that place and about
 // the finding with the cause `focus`.
-Result<void> keep_trial(const Trial& trial, const std::filesystem::path& to, const std::string& focus,
-                        const ReadOptionsFile& read_options);
+Result<void> keep_trial(const Trial& trial, const std::filesystem::path& to, const std::string& focus);
 
 }  // namespace faultline::triage

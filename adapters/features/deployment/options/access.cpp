@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <cstdlib>
 #include <filesystem>
 
@@ -19,8 +18,6 @@ namespace faultline::cli {
 
 namespace {
 
-constexpr std::array<std::string_view, 3> certificate_options{"cacert", "cert", "key"};
-
 std::string variable(std::string_view name) {
   const char* text = std::getenv(std::string(name).c_str());
   return text == nullptr ? "" : text;
@@ -32,26 +29,22 @@ std::string tool_variable(const live::TargetFacts& facts, std::string_view name)
 }
 
 // Certificates concern those that are not plain http.
-Result<void> settle_certificates(Settings& settings, const live::TargetFacts& facts) {
-  const auto urls = settings.list("endpoints");
-  const bool all_plain = !urls.empty() && std::all_of(urls.begin(), urls.end(), [](const std::string& url) {
-    return url.starts_with("http://");
-  });
+Result<OptionList> certificates_of(const Request& asked, const live::TargetFacts& facts) {
+  const auto urls = asked.endpoints();
+  const bool all_plain =
+      !urls.empty() && std::ranges::all_of(urls, [](const std::string& url) { return url.starts_with("http://"); });
   // The clients follow a member whose URL the command changes to https://.
-  const bool may_turn_secure = settings.given("command") && settings.flag("cluster") && facts.name == "etcd";
-  constexpr std::array<const char*, 3> variables{"CACERT", "CERT", "KEY"};
-  for (std::size_t i = 0; i < certificate_options.size(); ++i) {
-    const std::string_view option = certificate_options[i];
-    if (all_plain && !may_turn_secure && settings.given(option))
-      return Error::bad_input(fmt::format("--{} requires TLS, but the endpoints begin with http://", option),
+  const bool may_turn_secure = asked.command.is_given() && asked.cluster() && facts.name == "etcd";
+  OptionList options;
+  for (const auto& [option, name] : {std::pair(asked.cacert, "CACERT"), {asked.cert, "CERT"}, {asked.key, "KEY"}}) {
+    if (all_plain && !may_turn_secure && option.is_given())
+      return Error::bad_input(fmt::format("--{} requires TLS, but the endpoints begin with http://", option.name()),
                               "write https://, or remove it");
-    if (!all_plain && !settings.given(option) && !tool_variable(facts, variables[i]).empty())
-      settings.set(option, tool_variable(facts, variables[i]));
-    std::error_code ignored;
-    if (settings.given(option))
-      settings.set(option, std::filesystem::absolute(settings.text(option), ignored).string());
+    const std::string file = option.is_given() || all_plain ? option() : tool_variable(facts, name);
+    if (std::error_code ignored; !file.empty())
+      options.push_back(option.with(std::filesystem::absolute(file, ignored)));
   }
-  return {};
+  return options;
 }
 
 Result<std::string> password_in(const std::string& file) {
@@ -65,8 +58,8 @@ Result<std::string> password_in(const std::string& file) {
 }
 
 // Returns null unless --password-file names a regular file, since reading a pipe again could block.
-std::function<std::string()> password_reader(const Settings& settings) {
-  const std::string file = settings.text("password-file");
+std::function<std::string()> password_reader(const Request& asked) {
+  const std::string file = asked.password_file();
   if (std::error_code ignored; !std::filesystem::is_regular_file(file, ignored)) return nullptr;
   return [file] {
     const auto password = password_in(file);
@@ -75,66 +68,48 @@ std::function<std::string()> password_reader(const Settings& settings) {
 }
 
 // As it was typed, else in the file, else in the environment; empty: nowhere.
-Result<std::string> password_of(const Settings& settings, const live::TargetFacts& facts) {
-  if (settings.given("password-file")) return password_in(settings.text("password-file"));
+Result<std::string> password_of(const Request& asked, const live::TargetFacts& facts) {
+  if (asked.password_file.is_given()) return password_in(asked.password_file());
   if (!kept_password().empty()) return kept_password();
   const std::string user = tool_variable(facts, "USER");
-  const bool has_both = user.find(':') != std::string::npos && name_of(user) == settings.text("user");
+  const bool has_both = user.find(':') != std::string::npos && name_of(user) == asked.user();
   return has_both ? user.substr(user.find(':') + 1) : variable(facts.password_variable);
 }
 
-Result<void> settle_user(Settings& settings, const live::TargetFacts& facts) {
-  if (settings.given("password-file")) {
+}  // namespace
+
+Result<Access> resolve_access(const Request& asked, const live::TargetFacts& facts) {
+  auto options = certificates_of(asked, facts);
+  if (!options) return options.error();
+  if (asked.password_file.is_given()) {
     if (!kept_password().empty())
       return Error::bad_input("--password-file cannot be used with a password in --user", "remove one of them");
     std::error_code ignored;
-    settings.set("password-file", std::filesystem::absolute(settings.text("password-file"), ignored).string());
+    options.value().push_back(asked.password_file.with(std::filesystem::absolute(asked.password_file(), ignored)));
   }
-  if (!settings.given("user") && !tool_variable(facts, "USER").empty())
-    settings.set("user", name_of(tool_variable(facts, "USER")));
-  const auto password = password_of(settings, facts);
+  const std::string of_tool = tool_variable(facts, "USER");
+  options.value().push_back(first_of(asked.user, of_tool.empty() ? asked.user : asked.user.with(name_of(of_tool))));
+  const Request named = asked.including(options.value());
+  const auto password = password_of(named, facts);
   if (!password) return password.error();
   live::declare_secret(password.value());
-  if (auto read = password_reader(settings))
-    live::declare_changing_secret(settings.text("password-file"), std::move(read));
-  const std::string user = settings.text("user");
+  const auto read_password = password_reader(named);
+  if (read_password) live::declare_changing_secret(named.password_file(), read_password);
+  const std::string user = named.user();
   // A client program may log in by a certificate, or find the password where its driver looks.
   const bool needs_password = facts.name != described_row.facts.name;
   if (!user.empty() && password.value().empty() && needs_password)
     return Error::bad_input(
         fmt::format("--user {}: its password is missing", escape_controls(user)),
         fmt::format("give NAME:PASSWORD, --password-file, or {} in the environment", facts.password_variable));
-  if (!user.empty() || facts.has_password_without_user || !(settings.given("user") || settings.given("password-file")))
-    return {};
-  return Error::bad_input("a password is given without a user name", "name the user with --user");
-}
-
-}  // namespace
-
-Result<void> settle_access(Settings& settings, const live::TargetFacts& facts) {
-  // With an inventory the variables alone mean nothing: they may be those of another cluster.
-  const bool is_named = std::ranges::any_of(std::array{"cacert", "cert", "user"},
-                                            [&](const char* option) { return settings.given(option); });
-  if (settings.given("endpoints") || (is_named && settings.given("inventory") && !settings.is_described())) {
-    if (auto settled = settle_certificates(settings, facts); !settled) return settled;
-    return settle_user(settings, facts);
-  }
-  for (const std::string_view option : option_names("cacert", "cert", "key", "user", "password-file")) {
-    if (!settings.given(option)) continue;
-    return Error::bad_input(fmt::format("--{} applies only to a cluster that is already running", option),
-                            "name it with --endpoints, or remove it");
-  }
-  return {};
-}
-
-live::EndpointsOptions endpoints_options(const Settings& settings, const live::TargetFacts& facts) {
-  const auto password = password_of(settings, facts);
-  return {
-      .urls = settings.list("endpoints"),
-      .certificates = {.cacert = settings.text("cacert"), .cert = settings.text("cert"), .key = settings.text("key")},
-      .user = settings.text("user"),
-      .password = password ? password.value() : "",
-      .read_password = password_reader(settings)};
+  if (user.empty() && !facts.has_password_without_user && (named.user.is_given() || named.password_file.is_given()))
+    return Error::bad_input("a password is given without a user name", "name the user with --user");
+  return Access{{.urls = named.endpoints(),
+                 .certificates = {.cacert = named.cacert(), .cert = named.cert(), .key = named.key()},
+                 .user = user,
+                 .password = password.value(),
+                 .read_password = read_password},
+                options.value()};
 }
 
 Result<std::unique_ptr<live::RunningTarget>> reach(const live::TargetRow& row, live::EndpointsOptions options) {

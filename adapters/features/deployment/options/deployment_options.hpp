@@ -2,15 +2,14 @@
 #pragma once
 
 #include "adapters/cli/console.hpp"
+#include "adapters/configure/stages.hpp"
 #include "adapters/features/deployment/run/deployment_config.hpp"
 
 namespace faultline::cli {
 
-// Refuses the options that would be ignored, and fills in the defaults that depend on the others. Afterwards the settings
-// have the command without its secrets.
-Result<runner::DeploymentConfig> settle_deployment(Settings& settings, const Schedule* schedule, Console& console);
-// Bad input: an option needs the members, and the description does not list them.
-Result<void> check_member_list(const Settings& settings, const systems::Description& system);
+// REQUIRES: --endpoints is given.
+Result<PlacedNodes> place_at_endpoints(const Request& asked, const TestedSystem& system, const Schedule* schedule,
+                                       Progress& console);
 
 // What the command, the actions or the faults would do. It contacts nothing. REQUIRES: deployment_of(config).acts().
 std::string deployment_plan(const runner::RunConfig& config);
@@ -21,6 +20,6 @@ Result<std::string> surveyed_plan(const runner::RunConfig& config);
 Result<void> agree_to_deployment(const runner::RunConfig& config, bool says_yes, Console& console);
 
 // `faultline doctor`, with --endpoints, --inventory and all of --heal.
-int doctor_of_deployments(const Settings& settings, Console& console);
+int doctor_of_deployments(const Request& asked, Console& console);
 
 }  // namespace faultline::cli

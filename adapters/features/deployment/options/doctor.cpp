@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "access.hpp"
-#include "adapters/cli/targets/targets.hpp"
+#include "adapters/configure/stages.hpp"
 #include "adapters/features/deployment/described/left_data.hpp"
 #include "adapters/features/deployment/members/run_mark.hpp"
 #include "adapters/features/setup/feature.hpp"
@@ -15,12 +15,12 @@ namespace faultline::cli {
 namespace {
 
 // Each node by itself; reaching them also heals what dead runs left there.
-int examine_nodes(const Settings& settings, Console& console) {
-  auto inventory = live::remote::read_inventory(settings.text("inventory"));
+int examine_nodes(const Request& asked, Console& console) {
+  auto inventory = live::remote::read_inventory(asked.inventory());
   if (!inventory) return fail(inventory.error(), console);
   auto facts = std::ranges::find_if(target_facts, [&](const live::TargetFacts& one) {
-    return settings.given("target") ? one.name == settings.text("target")
-                                    : inventory.value().targets.contains(std::string(one.name));
+    return asked.target.is_given() ? one.name == asked.target()
+                                   : inventory.value().targets.contains(std::string(one.name));
   });
   if (facts == target_facts.end())
     facts = std::ranges::find_if(target_facts, [](const live::TargetFacts& one) { return !one.package.empty(); });
@@ -37,18 +37,18 @@ int examine_nodes(const Settings& settings, Console& console) {
 }
 
 // The scheme of its URLs says which system it is.
-Result<std::unique_ptr<live::RunningTarget>> running_cluster(Settings settings) {
+Result<std::unique_ptr<live::RunningTarget>> reach_named(const Request& asked) {
   const auto named = std::find_if(target_rows.begin(), target_rows.end(), [&](const live::TargetRow& row) {
-    return !row.facts.scheme.empty() && settings.text("endpoints").starts_with(row.facts.scheme);
+    return !row.facts.scheme.empty() && asked.endpoints.text().starts_with(row.facts.scheme);
   });
   const live::TargetRow& row = reached_as(named == target_rows.end() ? target_rows.front() : *named);
-  if (auto settled = settle_access(settings, row.facts); !settled) return settled.error();
-  return reach(row, endpoints_options(settings, row.facts));
+  const auto access = resolve_access(asked, row.facts);
+  return access ? reach(row, access.value().endpoints) : access.error();
 }
 
 // Whether a cluster that is already running lets us in, and serves; nothing is written.
-int examine_cluster(const Settings& settings, Console& console) {
-  const auto target = running_cluster(settings);
+int examine_cluster(const Request& asked, Console& console) {
+  const auto target = reach_named(asked);
   if (!target) return fail(target.error(), console);
   if (auto up = target.value()->set_up(); !up) return fail(up.error(), console);
   std::vector<Ability> abilities;
@@ -58,8 +58,8 @@ int examine_cluster(const Settings& settings, Console& console) {
 }
 
 // What killed runs left in a cluster that is not ours: keys.
-Result<std::vector<std::string>> heal_cluster(const Settings& settings) {
-  const auto target = running_cluster(settings);
+Result<std::vector<std::string>> heal_cluster(const Request& asked) {
+  const auto target = reach_named(asked);
   if (!target) return target.error();
   const auto left = target.value()->remove_left_keys(live::heal_pause);
   if (!left) return left.error();
@@ -73,17 +73,18 @@ Result<std::vector<std::string>> heal_cluster(const Settings& settings) {
 }
 
 // What runs of described systems have recorded, and not removed.
-Result<live::HealedLeftovers> heal_described_clusters(Settings settings) {
-  if (auto settled = settle_access(settings, described_row.facts); !settled) return settled.error();
-  return systems::heal_left_data(endpoints_options(settings, described_row.facts));
+Result<live::HealedLeftovers> heal_described_clusters(const Request& asked) {
+  const auto access = resolve_access(asked, described_row.facts);
+  if (!access) return access.error();
+  return systems::heal_left_data(access.value().endpoints);
 }
 
-int heal(const Settings& settings, Console& console) {
-  const auto data = heal_described_clusters(settings);
-  if (!data && settings.is_described()) return fail(data.error(), console);
+int heal(const Request& asked, Console& console) {
+  const auto data = heal_described_clusters(asked);
+  if (!data && asked.is_described()) return fail(data.error(), console);
   const live::HealedLeftovers described = data ? data.value() : live::HealedLeftovers();
-  const bool is_described = settings.is_described() || !described.done.empty() || !described.remaining.empty();
-  const auto keys = settings.given("endpoints") && !is_described ? heal_cluster(settings) : std::vector<std::string>();
+  const bool is_described = asked.is_described() || !described.done.empty() || !described.remaining.empty();
+  const auto keys = asked.endpoints.is_given() && !is_described ? heal_cluster(asked) : std::vector<std::string>();
   if (!keys) return fail(keys.error(), console);
   auto healed = live::heal_leftovers(live::remote::heal_node);
   if (!healed) return fail(healed.error(), console);
@@ -95,13 +96,12 @@ int heal(const Settings& settings, Console& console) {
 
 }  // namespace
 
-int doctor_of_deployments(const Settings& settings, Console& console) {
-  const bool examines_description = settings.is_described() && !settings.flag("heal");
-  if (examines_description || settings.given("compose") || settings.flag("check-client"))
-    return doctor_command(settings, console);
-  if (settings.flag("heal")) return heal(settings, console);
-  if (settings.given("endpoints")) return examine_cluster(settings, console);
-  return settings.given("inventory") ? examine_nodes(settings, console) : doctor_command(settings, console);
+int doctor_of_deployments(const Request& asked, Console& console) {
+  const bool examines_description = asked.is_described() && !asked.heal();
+  if (examines_description || asked.compose.is_given() || asked.check_client()) return doctor_command(asked, console);
+  if (asked.heal()) return heal(asked, console);
+  if (asked.endpoints.is_given()) return examine_cluster(asked, console);
+  return asked.inventory.is_given() ? examine_nodes(asked, console) : doctor_command(asked, console);
 }
 
 }  // namespace faultline::cli

@@ -3,8 +3,8 @@
 #include <faultline/live/logins.hpp>
 #include <iostream>
 
+#include "access.hpp"
 #include "adapters/cli/commands.hpp"
-#include "adapters/cli/targets/targets.hpp"
 #include "adapters/options/catalogue.hpp"
 #include "adapters/options/choices.hpp"
 #include "adapters/options/units.hpp"
@@ -12,6 +12,38 @@
 #include "inventory.hpp"
 
 namespace faultline::cli {
+namespace {
+
+// Daemons that faultline starts by itself have neither certificates nor users. The variables alone mean nothing here:
+// they may be those of another cluster.
+Result<Access> access_to_daemons(const Request& asked, const TestedSystem& system, live::remote::Inventory inventory) {
+  if (system.description || !(asked.cacert.is_given() || asked.cert.is_given() || asked.user.is_given()))
+    return Access();
+  const live::TargetRow& row = reached_as(*system.row);
+  auto access = resolve_access(asked, row.facts);
+  if (!access) return access;
+  if (inventory.targets[system.name].start.empty())
+    return Error::bad_input("certificates and users apply only to a daemon that your own command starts",
+                            "add `start` to the inventory, or remove them");
+  live::EndpointsOptions trial = access.value().endpoints;
+  trial.urls = {"node:1"};
+  const auto usable = reach(row, std::move(trial));  // reads the files, and asks nobody
+  return usable ? access : usable.error();
+}
+
+runner::Placement placement_on(const live::remote::RemoteOptions& hosts) {
+  runner::Placement placement{
+      .name = "--inventory", .is_this_machine = false, .has_own_network = true, .exists_once = true};
+  for (const auto& node : hosts.inventory.nodes) placement.nodes.push_back(node.name);
+  placement.make_machines = [hosts](const live::TargetOptions& run) {
+    live::remote::RemoteOptions options = hosts;
+    options.on_reached = run.on_reached;
+    return live::remote::make_machines(std::move(options));
+  };
+  return placement;
+}
+
+}  // namespace
 
 bool has_yes_variable() {
   const char* variable = std::getenv("FAULTLINE_YES");
@@ -44,50 +76,40 @@ Result<void> agree_to_inventory(const runner::RunConfig& config, bool says_yes, 
                           "confirm with --yes, or FAULTLINE_YES=1");
 }
 
-void choose_target_of_inventory(Settings& settings) {
-  if (!settings.given("inventory") || settings.given("target") || settings.is_described()) return;
-  // The error is reported once the other options are settled.
-  const auto inventory = live::remote::read_inventory(settings.text("inventory"));
-  if (!inventory) return;
-  const auto has_table = [&](const live::TargetRow& row) {
-    return inventory.value().targets.contains(std::string(row.facts.name));
-  };
-  if (const auto* const row = std::ranges::find_if(target_rows, has_table); row != target_rows.end())
-    settings.set("target", std::string(row->facts.name));
+std::string target_of_inventory(const std::string& file) {
+  const auto inventory = live::remote::read_inventory(file);  // place_on_hosts() reports its error.
+  const auto* const facts = std::ranges::find_if(target_facts, [&](const live::TargetFacts& one) {
+    return inventory && inventory.value().targets.contains(std::string(one.name));
+  });
+  return facts == target_facts.end() ? "" : std::string(facts->name);
 }
 
-Result<void> settle_inventory(Settings& settings) {
-  if (!settings.given("inventory") || settings.given("endpoints")) return {};
-  if (target_row(settings).facts.is_one_server) {
-    return Error::bad_input(fmt::format("--target {} cannot be used with --inventory: it is one server on this machine",
-                                        name_of_target(settings)),
-                            "use " + cluster_targets(" or "));
+Result<PlacedNodes> place_on_hosts(const Request& asked, const TestedSystem& system, Progress& console) {
+  if (system.row->facts.is_one_server) {
+    return Error::bad_input(
+        fmt::format("--target {} cannot be used with --inventory: it is one server on this machine", system.name),
+        "use " + cluster_targets(" or "));
   }
-  const auto inventory = live::remote::read_inventory(settings.text("inventory"));
-  if (!inventory) return inventory.error();
-  const std::size_t known = inventory.value().nodes.size();
-  if (!settings.given("nodes")) settings.set("nodes", std::to_string(known));
-  std::error_code ignored;
-  settings.set("inventory", std::filesystem::absolute(settings.text("inventory"), ignored).string());
-  if (settings.number("nodes") > 0 && settings.number("nodes") <= known) return {};
-  return Error::bad_input(
-      fmt::format("--nodes {}: {} has {} nodes", settings.number("nodes"), settings.text("inventory"), known),
-      "lower --nodes, or add nodes to the inventory");
-}
-
-Result<live::remote::RemoteOptions> remote_in(const Settings& settings, const runner::SystemConfig& system,
-                                              Console& console) {
-  auto inventory = live::remote::read_inventory(settings.text("inventory"));
-  if (!inventory) return inventory.error();
+  const auto inventory = live::remote::read_inventory(asked.inventory());
+  const auto access = inventory ? access_to_daemons(asked, system, inventory.value()) : inventory.error();
+  if (!access) return access.error();
   const systems::NodeDescription* node = system.description ? &system.description->node : nullptr;
-  return live::remote::RemoteOptions{.inventory = std::move(inventory).value(),
-                                     .target = system.name,
-                                     .uploads = node != nullptr ? node->uploads : system.upgrades,
-                                     .note = [&console](const std::string& text) { console.note(text); },
-                                     .program = node != nullptr
-                                                    ? "the commands under [node] in " + settings.description_path()
-                                                    : std::string(system.row->facts.program),
-                                     .more_ports = node != nullptr ? node->ports.size() - 2 : 0};
+  const auto deployment = std::make_shared<runner::Deployment>();
+  deployment->remote = {.inventory = inventory.value(),
+                        .target = system.name,
+                        .uploads = node != nullptr ? node->uploads : asked.upgrade_to(),
+                        .note = [&console](const std::string& text) { console.note(text); },
+                        .program = node != nullptr ? "the commands under [node] in " + system.description->file.string()
+                                                   : std::string(system.row->facts.program),
+                        .more_ports = node != nullptr ? node->ports.size() - 2 : 0};
+  PlacedNodes placed{.placement = placement_on(*deployment->remote),
+                     .options = access.value().options,
+                     .access = access.value().endpoints,
+                     .is_private = true,
+                     .extension = deployment};
+  placed.defaults.nodes.set(inventory.value().nodes.size());
+  placed.options.push_back(asked.inventory.with(std::filesystem::absolute(asked.inventory())));
+  return placed;
 }
 
 Result<void> try_remote_nodes(std::vector<runner::RunConfig> configs) {
@@ -124,10 +146,10 @@ Result<void> try_remote_nodes(std::vector<runner::RunConfig> configs) {
   return possible;
 }
 
-int uninstall_command(const Settings& settings, Console& console) {
-  if (!settings.given("inventory"))
+int uninstall_command(const Request& asked, Console& console) {
+  if (!asked.inventory.is_given())
     return fail(Error::bad_input("uninstall applies to remote nodes", "name them with --inventory"), console);
-  const auto inventory = live::remote::read_inventory(settings.text("inventory"));
+  const auto inventory = live::remote::read_inventory(asked.inventory());
   if (!inventory) return fail(inventory.error(), console);
   // Else a later run would go there for its journal's sake. What cannot be healed is found again below.
   (void)live::heal_leftovers(live::remote::heal_node).ok();

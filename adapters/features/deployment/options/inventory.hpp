@@ -2,6 +2,7 @@
 #pragma once
 
 #include "adapters/cli/console.hpp"
+#include "adapters/configure/stages.hpp"
 #include "adapters/features/deployment/run/deployment_config.hpp"
 
 namespace faultline::cli {
@@ -16,16 +17,13 @@ bool asks_and_agrees(const std::string& plan, std::string_view question, Console
 // Shows what will be touched. Bad input: it is the first run of this plan, and nobody has agreed.
 Result<void> agree_to_inventory(const runner::RunConfig& config, bool says_yes, Console& console);
 
-// Without --target, the target is the one that the inventory has a table for.
-void choose_target_of_inventory(Settings& settings);
-// Fills in the number of nodes, and the whole path of the file. Bad input: the inventory is wrong, or too small.
-Result<void> settle_inventory(Settings& settings);
-Result<live::remote::RemoteOptions> remote_in(const Settings& settings, const runner::SystemConfig& system,
-                                              Console& console);
+// See Supplies.
+std::string target_of_inventory(const std::string& file);
+Result<PlacedNodes> place_on_hosts(const Request& asked, const TestedSystem& system, Progress& console);
 // Logs in to each node of these runs. It then asks the hosts, once for each inventory, whether they can inject the faults.
 // Hosts that cannot be asked pass, as they may come back.
 Result<void> try_remote_nodes(std::vector<runner::RunConfig> configs);
 
-int uninstall_command(const Settings& settings, Console& console);
+int uninstall_command(const Request& asked, Console& console);
 
 }  // namespace faultline::cli

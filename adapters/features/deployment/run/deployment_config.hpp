@@ -12,7 +12,6 @@ namespace faultline::runner {
 struct DeploymentConfig {
   std::string command = {};  // for the shell; RunConfig::time_limit bounds it
   ActionsFile actions = {};
-  bool allows_no_effect = false;  // of these, and of marks
   std::optional<Duration> quiet_for = {};
   std::optional<std::size_t> expected_voters = {};  // at the end; without it, no fewer than at the start
   bool allows_quorum_loss = false;
@@ -25,15 +24,17 @@ struct DeploymentConfig {
 };
 
 // It does nothing in a run without a running cluster, remote hosts or marks.
-struct Deployment final : RunExtension {
+struct DeploymentParts final : RunExtension {
   [[nodiscard]] Result<void> check(const RunConfig& config) const override;
   void add_parts(LiveRun& run, RunParts& parts) const override;
   void add_remarks(const LiveRun& run, RunRemarks& remarks) const override;
   void explain_idle_group(const RunConfig& config, TestGoal& goal) const override;
+};
 
+// Only a run on a running cluster or on remote hosts has it.
+struct Deployment final : RunExtension {
   DeploymentConfig plan;
   std::optional<live::remote::RemoteOptions> remote;  // if Faultline starts the nodes on the hosts of an inventory
-  std::string chosen_actions;                         // of the actions file
   bool is_dry_run = false;
 };
 

@@ -211,7 +211,7 @@ std::vector<Event> DeploymentRun::conclude(const RunResult& result, Instant now)
   const auto run_began = std::chrono::steady_clock::now() - now.time_since_epoch();
   record_.end = now;
   if (deployment_of(config_).runs_commands() || !config_.faults.marks.empty())
-    record_.effect = effect_evidence(deployment_of(config_), mark_effects(history));
+    record_.effect = effect_evidence(deployment_of(config_), config_.faults.allows_no_effect, mark_effects(history));
   if (running_ != nullptr) {
     record_.after = running_->state();
     record_.unexamined = running_->unexamined();

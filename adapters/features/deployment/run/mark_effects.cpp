@@ -6,8 +6,8 @@
 #include <faultline/text.hpp>
 
 #include "history/base/phrases.hpp"
-#include "history/fault_record.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/fault_record.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "member_changes.hpp"
 #include "reports/run/member_notes.hpp"
 
@@ -83,9 +83,10 @@ std::vector<MarkEffect> mark_effects(const History& history) {
   return effects;
 }
 
-EffectEvidence effect_evidence(const DeploymentConfig& deployment, const std::vector<MarkEffect>& effects) {
+EffectEvidence effect_evidence(const DeploymentConfig& deployment, bool allows_no_effect,
+                               const std::vector<MarkEffect>& effects) {
   constexpr std::size_t most_told = 6;
-  const TestGoal::Need need = deployment.allows_no_effect ? TestGoal::Need::noted : TestGoal::Need::required;
+  const TestGoal::Need need = allows_no_effect ? TestGoal::Need::noted : TestGoal::Need::required;
   const auto goal_of = [&](std::string name, const std::string& prefix) {
     TestGoal goal{.area = TestGoal::Area::fault, .name = std::move(name), .need = need, .check = "effect"};
     for (const MarkEffect& effect : effects) {

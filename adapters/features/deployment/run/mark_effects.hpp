@@ -20,6 +20,7 @@ struct EffectEvidence {
   std::vector<TestGoal> goals;
 };
 
-EffectEvidence effect_evidence(const DeploymentConfig& deployment, const std::vector<MarkEffect>& effects);
+EffectEvidence effect_evidence(const DeploymentConfig& deployment, bool allows_no_effect,
+                               const std::vector<MarkEffect>& effects);
 
 }  // namespace faultline::runner

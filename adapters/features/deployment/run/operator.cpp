@@ -13,7 +13,7 @@
 #include "commands/identity.hpp"
 #include "commands/terminal_loan.hpp"
 #include "history/base/phrases.hpp"
-#include "history/node_cause.hpp"
+#include "history/notes/node_cause.hpp"
 #include "quorum.hpp"
 
 namespace faultline::runner {
@@ -447,7 +447,7 @@ bool Operator::perform_and_watch(const ClusterAction& action, TestGoal& goal) {
   if (!done) print(goal.name + ": " + goal.reason);
   if (!await_quiet_after_strike() || !done) return false;
   const std::vector<MarkEffect> effects = mark_effects(history_so_far());
-  if (deployment_of(config_).allows_no_effect || (!effects.empty() && !effects.back().seen.empty())) return true;
+  if (config_.faults.allows_no_effect || (!effects.empty() && !effects.back().seen.empty())) return true;
   print(goal.name + " had no effect, so nothing more is struck");
   return false;
 }

@@ -3,7 +3,7 @@
 #include <thread>
 
 #include "adapters/platform/system.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "quorum.hpp"
 #include "reports/run/member_notes.hpp"
 

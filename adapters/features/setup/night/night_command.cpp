@@ -84,11 +84,11 @@ std::string steps_for_gitlab(const Night& night, bool has_own_pipeline) {
 
 }  // namespace
 
-int init_night(const Settings& settings, Console& console) {
-  const auto planned = plan_night(settings);
+int init_night(const Request& asked, Console& console) {
+  const auto planned = plan_night(asked);
   if (!planned) return fail(planned.error(), console);
   const NightPlan& plan = planned.value();
-  const bool is_github = settings.text("ci") == "github";
+  const bool is_github = asked.ci() == "github";
   const auto files = files_of(plan, is_github);
   if (!files) return fail(files.error(), console);
   const std::string folder = path_from_here(plan.root);

@@ -59,34 +59,34 @@ bool needs_build(const fs::path& file) {
   return !is_present(file) || magic == "\177ELF" || magic == "PK\3\4";
 }
 
-Result<void> check_options(const Settings& settings) {
-  for (const char* name :
-       option_names("client", "from", "bare", "proto", "model", "properties", "decoder", "nodes-of")) {
-    if (settings.given(name))
-      return Error::bad_input(fmt::format("--{} cannot be used with --ci", name),
+Result<void> check_options(const Request& asked) {
+  for (const Option& option : OptionList{asked.client, asked.from, asked.bare, asked.proto, asked.model,
+                                         asked.properties, asked.decoder, asked.nodes_of}) {
+    if (option.is_given())
+      return Error::bad_input(fmt::format("--{} cannot be used with --ci", option.name()),
                               "write the description first, without --ci");
   }
-  if (settings.given("system") && (settings.given("target") || settings.given("binary")))
+  if (asked.system.is_given() && (asked.target.is_given() || asked.binary.is_given()))
     return Error::bad_input("--system cannot be used with --target or --binary", "the description names its server");
-  if (settings.given("binary") && settings.given("endpoints"))
+  if (asked.binary.is_given() && asked.endpoints.is_given())
     return Error::bad_input("--binary cannot be used with --endpoints", "a running cluster has its own program");
   // The night would pass on whichever etcd the runner has.
-  if (settings.given("target") && settings.given("build") && !settings.given("binary") && !settings.given("endpoints"))
+  if (asked.target.is_given() && asked.build.is_given() && !asked.binary.is_given() && !asked.endpoints.is_given())
     return Error::bad_input("--build requires --binary for etcd", "name the program that it makes, such as bin/etcd");
-  const fs::path binary = settings.text("binary");
-  if (settings.given("binary") && !binary.has_parent_path() && !is_present(binary))
+  const fs::path binary = asked.binary();
+  if (asked.binary.is_given() && !binary.has_parent_path() && !is_present(binary))
     return Error::bad_input("--binary must be a path, such as ./" + binary.string(),
                             "for the runner's own etcd, write --target etcd");
-  if (settings.given("nemesis") && !settings.given("endpoints"))
+  if (asked.nemesis.is_given() && !asked.endpoints.is_given())
     return Error::bad_input("--nemesis requires --endpoints", "remove it; a hunt chooses its own faults");
-  if (settings.given("with") && !settings.given("via")) return Error::bad_input("--with requires --via", "remove it");
-  for (const std::string& fault : settings.given("via") ? settings.list("nemesis") : std::vector<std::string>()) {
+  if (asked.with.is_given() && !asked.via.is_given()) return Error::bad_input("--with requires --via", "remove it");
+  for (const std::string& fault : asked.via.is_given() ? asked.nemesis() : std::vector<std::string>()) {
     if (fault != "partition" && !fault.starts_with("clock"))
       return Error::bad_input("--via offers only partition and clock-skew, and not " + fault, "remove that fault");
   }
-  if (settings.given("via") && !settings.given("nemesis"))
+  if (asked.via.is_given() && !asked.nemesis.is_given())
     return Error::bad_input("--via requires --endpoints and --nemesis", "add --nemesis partition,clock-skew");
-  for (const std::string& url : settings.list("endpoints")) {
+  for (const std::string& url : asked.endpoints()) {
     if (url.find('@') != std::string::npos)
       return Error::bad_input("--endpoints has a user name, which would be committed",
                               "remove it; the job takes the secrets ETCDCTL_USER and ETCDCTL_PASSWORD");
@@ -95,10 +95,9 @@ Result<void> check_options(const Settings& settings) {
 }
 
 // `built` is a file of the system that the job has to build, if there is one.
-Result<std::string> build_command(const Settings& settings, const NightPlan& plan,
-                                  const std::optional<fs::path>& built) {
-  const bool is_github = settings.text("ci") == "github";
-  if (!settings.text("build").empty()) return settings.text("build");
+Result<std::string> build_command(const Request& asked, const NightPlan& plan, const std::optional<fs::path>& built) {
+  const bool is_github = asked.ci() == "github";
+  if (!asked.build().empty()) return asked.build();
   if (built) {
     const fs::path path = path_in(plan.root, *built);
     if (path.is_relative() && is_present(plan.root / "Makefile"))
@@ -156,35 +155,35 @@ Result<std::optional<fs::path>> add_description(const fs::path& file, NightPlan&
   return built == read.value().own_files.end() ? std::nullopt : std::optional(resolved(*built));
 }
 
-std::optional<fs::path> description_named(const Settings& settings, const fs::path& directory) {
-  const bool names_etcd = settings.given("target") || settings.given("binary");
-  const fs::path named = settings.given("system") ? fs::path(settings.text("system")) : directory;
+std::optional<fs::path> description_named(const Request& asked, const fs::path& directory) {
+  const bool names_etcd = asked.target.is_given() || asked.binary.is_given();
+  const fs::path named = asked.system.is_given() ? fs::path(asked.system()) : directory;
   if (!names_etcd && is_present(named / "system.toml")) return resolved(named / "system.toml");
-  if (settings.given("system")) return resolved(named);
+  if (asked.system.is_given()) return resolved(named);
   return std::nullopt;
 }
 
 }  // namespace
 
-Result<NightPlan> plan_night(const Settings& settings) {
-  if (auto checked = check_options(settings); !checked) return checked.error();
-  const bool names_directory = !settings.arguments().empty();
-  const fs::path directory = resolved(fs::path(names_directory ? settings.arguments()[0] : ".") / "file").parent_path();
-  const auto description = description_named(settings, directory);
-  if (!description && !settings.given("target") && !settings.given("binary") && !settings.given("endpoints"))
+Result<NightPlan> plan_night(const Request& asked) {
+  if (auto checked = check_options(asked); !checked) return checked.error();
+  const bool names_directory = !asked.arguments.empty();
+  const fs::path directory = resolved(fs::path(names_directory ? asked.arguments[0] : ".") / "file").parent_path();
+  const auto description = description_named(asked, directory);
+  if (!description && !asked.target.is_given() && !asked.binary.is_given() && !asked.endpoints.is_given())
     return Error::bad_input("--ci needs a system to test", "add --system DIRECTORY, --target etcd or --endpoints URL");
-  const auto package = package_for(settings.text("package"), source_of_this_build(), settings.text("ci") == "github");
+  const auto package = package_for(asked.package(), source_of_this_build(), asked.ci() == "github");
   if (!package) return package.error();
 
   const bool is_system_directory = description && description->parent_path() == directory;
   NightPlan plan{
       .root = names_directory && !is_system_directory ? directory : repository_of(directory).value_or(directory),
       .night = {.package = package.value(),
-                .endpoints = settings.list("endpoints"),
-                .faults = settings.list("nemesis"),
-                .lists_members = settings.list("endpoints").size() == 1,
-                .via = settings.text("via"),
-                .with = join(settings.list("with"), ",")}};
+                .endpoints = asked.endpoints(),
+                .faults = asked.nemesis(),
+                .lists_members = asked.endpoints().size() == 1,
+                .via = asked.via(),
+                .with = join(asked.with(), ",")}};
   std::erase(plan.night.faults, "none");
   plan.night.branch = default_branch_of(plan.root);
   std::optional<fs::path> built;
@@ -192,11 +191,11 @@ Result<NightPlan> plan_night(const Settings& settings) {
     auto added = add_description(*description, plan);
     if (!added) return added.error();
     built = added.value();
-  } else if (settings.given("binary")) {
-    built = resolved(settings.text("binary"));
+  } else if (asked.binary.is_given()) {
+    built = resolved(asked.binary());
     plan.night.binary = path_in(plan.root, *built);
   }
-  auto build = build_command(settings, plan, built);
+  auto build = build_command(asked, plan, built);
   if (!build) return build.error();
   plan.night.build = build.value();
 

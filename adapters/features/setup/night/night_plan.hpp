@@ -1,7 +1,7 @@
 // What `faultline init --ci` makes of its options and of the user's repository. It reads files, and writes none.
 #pragma once
 
-#include "adapters/options/settings.hpp"
+#include "adapters/options/request.hpp"
 #include "night_files.hpp"
 
 namespace faultline::cli {
@@ -13,6 +13,6 @@ struct NightPlan {
 };
 
 // Bad input: the options name no system, or one that the job would not find in its checkout.
-Result<NightPlan> plan_night(const Settings& settings);
+Result<NightPlan> plan_night(const Request& asked);
 
 }  // namespace faultline::cli

@@ -16,8 +16,8 @@
 #include "adapters/options/units.hpp"
 #include "environment.hpp"
 #include "finding_classes.hpp"
-#include "history/raft/raft_rules.hpp"
-#include "history/raft/raft_situations.hpp"
+#include "history/notes/raft/raft_rules.hpp"
+#include "history/notes/raft/raft_situations.hpp"
 #include "markdown.hpp"
 #include "nemesis/suite/scripts/catalogue.hpp"
 #include "nemesis/suite/walks/vocabulary.hpp"
@@ -237,20 +237,20 @@ constexpr Topic topics[] = {
 
 }  // namespace
 
-int reference_command(const Settings& settings, Console& console) {
+int reference_command(const Request& request, Console& console) {
   std::string text;
   std::vector<std::string> names;
   for (const Topic& topic : topics) {
     names.emplace_back(topic.name);
-    if (settings.arguments().empty()) {
+    if (request.arguments.empty()) {
       text += fmt::format("{:<14}{}\n", topic.name, topic.title);
-    } else if (settings.arguments().front() == topic.name) {
+    } else if (request.arguments.front() == topic.name) {
       text = fmt::format("# {}\n\n`faultline reference {}` prints this page.\n\n{}", topic.title, topic.name,
                          topic.body());
     }
   }
   if (text.empty()) {
-    const std::string asked = escape_controls(settings.arguments().front());
+    const std::string asked = escape_controls(request.arguments.front());
     return fail(Error::bad_input(fmt::format("faultline reference: error: unknown topic '{}'", asked),
                                  "the topics are " + join(names, ", ")),
                 console);

@@ -12,17 +12,17 @@ int needs_live_runs(Console& console) {
   return fail(Error::environment("this program is built without live runs", "use a full build, on Linux"), console);
 }
 
-int replay_simulated(const Settings& settings, Console& console) {
-  const std::string& source = settings.arguments()[0];
+int replay_simulated(const Request& asked, Console& console) {
+  const std::string& source = asked.arguments[0];
   const auto recorded = open_recorded(source);
   if (!recorded) return fail(recorded.error(), console);
   const auto& scenario = recorded.value().scenario;
-  return scenario && settings.text("in") != "live" ? simulate(scenario->run, *scenario, source, "", console)
-                                                   : needs_live_runs(console);
+  return scenario && asked.in() != "live" ? simulate(scenario->run, *scenario, source, "", console)
+                                          : needs_live_runs(console);
 }
 
-int report_simulated(const Settings& settings, Console& console) {
-  const auto directory = RunDirectory::open(settings.arguments()[0]);
+int report_simulated(const Request& asked, Console& console) {
+  const auto directory = RunDirectory::open(asked.arguments[0]);
   if (!directory) return fail(directory.error(), console);
   return is_simulated(directory.value()) ? report_simulation(directory.value(), console) : needs_live_runs(console);
 }
@@ -33,8 +33,8 @@ int report_simulated(const Settings& settings, Console& console) {
 int faultline::sim::main(int argc, char** argv, std::span<const Target> targets) {
   using namespace cli;
   offer_simulated({targets.begin(), targets.end()});
-  const auto shrink = [](const Settings& settings, Console& console) {
-    return shrink_command(settings, console, [&] { return needs_live_runs(console); });
+  const auto shrink = [](const cli::Request& asked, Console& console) {
+    return shrink_command(asked, console, [&] { return needs_live_runs(console); });
   };
   return run_program(argc, argv,
                      {{"check", check_command},

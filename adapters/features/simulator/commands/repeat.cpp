@@ -78,9 +78,9 @@ Result<Recorded> open_recorded(const std::string& argument) {
     recorded.scenario = std::move(scenario).value();
     return recorded;
   }
-  auto settings = Settings::from_file(*find_verb("run"), directory.value().file("run.toml").string());
-  if (!settings) return settings.error();
-  recorded.live = std::move(settings).value();
+  auto asked = Request::from_file(directory.value().file("run.toml").string());
+  if (!asked) return asked.error();
+  recorded.live = std::move(asked).value();
   return recorded;
 }
 

@@ -10,7 +10,7 @@ namespace faultline::cli {
 struct Recorded {
   std::optional<RunDirectory> directory;  // of a run; absent: a scenario file
   std::optional<ScenarioFile> scenario;   // simulated
-  std::optional<Settings> live;           // the run.toml of a live one
+  std::optional<Request> live;            // the run.toml of a live one
 };
 
 Result<Recorded> open_recorded(const std::string& argument);

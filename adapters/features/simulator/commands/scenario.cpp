@@ -12,7 +12,7 @@
 #include "adapters/platform/read_file.hpp"
 #include "history/base/parse_number.hpp"
 #include "history/base/unknown_word.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "nemesis/story.hpp"
 
 namespace faultline::cli {

@@ -25,13 +25,13 @@ namespace {
 
 struct Source {
   std::string history, out;
-  Settings settings;  // with the model of the run, if it is one
+  Request asked;  // with the model of the run, if it is one
 };
 
-Result<Source> source_of(const Settings& settings) {
-  const std::string& argument = settings.arguments()[0];
+Result<Source> source_of(const Request& asked) {
+  const std::string& argument = asked.arguments[0];
   std::error_code ignored;
-  Source source{.history = argument, .out = settings.text("out"), .settings = settings};
+  Source source{.history = argument, .out = asked.out(), .asked = asked};
   const auto file = history_file(argument);
   if (file && !file.value().ends_with("/history.jsonl")) source.history = file.value();  // a store directory
   if (!std::filesystem::is_directory(source.history, ignored)) {
@@ -40,12 +40,12 @@ Result<Source> source_of(const Settings& settings) {
   }
   auto directory = RunDirectory::open(argument);
   if (!directory) return directory.error();
-  auto run = Settings::from_file(*find_verb("run"), directory.value().file("run.toml").string());
+  auto run = Request::from_file(directory.value().file("run.toml").string());
   if (!run) return run.error();
   source.history = directory.value().file("history.jsonl").string();
   if (source.out.empty()) source.out = directory.value().file("minimal.jsonl").string();
-  source.settings = with_model_of_run(settings, run.value());
-  if (!settings.given("format")) source.settings.set("format", "jsonl");
+  source.asked = with_model_of_run(asked, run.value());
+  if (!asked.format.is_given()) source.asked.format.set("jsonl");
   return source;
 }
 
@@ -126,11 +126,12 @@ std::optional<std::filesystem::path> simulated_source(const std::filesystem::pat
 
 }  // namespace
 
-int shrink_command(const Settings& given, Console& console, const std::function<int()>& of_live_faults) {
-  if (const auto scenario = simulated_source(given.arguments()[0])) return shrink_simulation(*scenario, given, console);
-  if (given.given("save")) return fail(Error::bad_input("--save applies only to simulated runs", "remove it"), console);
-  if (given.flag("faults")) return of_live_faults();
-  if (given.given("candidates")) {
+int shrink_command(const Request& given, Console& console, const std::function<int()>& of_live_faults) {
+  if (const auto scenario = simulated_source(given.arguments[0])) return shrink_simulation(*scenario, given, console);
+  if (given.save.is_given())
+    return fail(Error::bad_input("--save applies only to simulated runs", "remove it"), console);
+  if (given.faults()) return of_live_faults();
+  if (given.candidates.is_given()) {
     return fail(Error::bad_input("--candidates applies only to shrinking the faults of a run",
                                  "remove it, or add --faults for a live run"),
                 console);
@@ -139,29 +140,29 @@ int shrink_command(const Settings& given, Console& console, const std::function<
   if (!source) return fail(source.error(), console);
   if (auto may_write = check_output(source.value().out, Output::minimal_history, given); !may_write)
     return fail(may_write.error(), console);
-  const Settings settings = settings_of_model(source.value().settings);
+  const Request asked = settings_of_model(source.value().asked);
   const Stopwatch since;
-  const Limits limits = limits_of(settings, "time-limit", since);
-  auto loaded = load({source.value().history}, settings, limits, console);
+  const Limits limits = limits_of(asked, asked.time_limit.maybe(), since);
+  auto loaded = load({source.value().history}, asked, limits, console);
   if (!loaded) return fail(loaded.error(), console);
   const auto& [read, model, unfinished, layout, is_of_run] = loaded.value();
-  CheckOptions options = check_options(settings);
+  CheckOptions options = check_options(asked);
   options.explain_limit = Duration::max();  // the time limit is all for this
-  auto judged = unfinished.empty() ? judge(read.history, model, std::move(options), limits, false, console,
-                                           settings.text("model-program"))
-                                   : Judgement{.verdict = unread(loaded.value())};
+  auto judged = unfinished.empty()
+                    ? judge(read.history, model, std::move(options), limits, false, console, asked.model_program())
+                    : Judgement{.verdict = unread(loaded.value())};
   if (!judged) return fail(in_file(source.value().history, judged.error()), console);
-  if (const auto sure = question_reading(loaded.value(), judged.value().verdict, settings, limits); !sure)
+  if (const auto sure = question_reading(loaded.value(), judged.value().verdict, asked, limits); !sure)
     return fail(in_file(source.value().history, sure.error()), console);
 
   ReportInput input{.history = &read.history, .source = source.value().history};
-  input.model_options = meaning_of_native(settings);
+  input.model_options = meaning_of_native(asked);
   input.time_limit = limits.time;
   input.memory_limit = limits.memory;
   input.verdict = std::move(judged.value().verdict);
   input.observed = node_findings(read.history);
   if (input.verdict->anomalies.empty()) {
-    const auto answered = runner::judge_properties(input, source.value().settings.text("model-program"), console);
+    const auto answered = runner::judge_properties(input, source.value().asked.model_program(), console);
     if (!answered) return fail(answered.error(), console);
   }
   if (interrupts() > 0) input.ending = Ending::interrupted;

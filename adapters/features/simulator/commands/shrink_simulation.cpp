@@ -61,19 +61,18 @@ Schedule fired(const Schedule& asked, const Schedule& done) {
 
 class Shrinking {
  public:
-  Shrinking(const Settings& settings, Console& console)
-      : settings_(settings), console_(console), limit_(settings.duration("time-limit")) {}
+  Shrinking(const Request& request, Console& console)
+      : request_(request), console_(console), limit_(request.time_limit()) {}
 
   int go(const std::filesystem::path& source) {
     auto read = read_scenario(source);
     if (!read) return fail(read.error(), console_);
-    out_ =
-        settings_.given("out") ? std::filesystem::path(settings_.text("out")) : source.parent_path() / "scenario.json";
+    out_ = request_.out.is_given() ? std::filesystem::path(request_.out()) : source.parent_path() / "scenario.json";
     page_ = std::filesystem::path(out_).replace_extension(".html");
     if (page_ == out_)
       return fail(Error::bad_input(out_.string() + ": the page gets this name", "name a file.json"), console_);
     for (const auto& may_write :
-         {check_output(out_, Output::scenario, settings_), check_output(page_, Output::page, settings_)}) {
+         {check_output(out_, Output::scenario, request_), check_output(page_, Output::page, request_)}) {
       if (!may_write) return fail(may_write.error(), console_);
     }
     auto drawn = cli::drawn(read.value().run);
@@ -94,7 +93,7 @@ class Shrinking {
     const Scenario start = starting_point(first);
     const ShrinkOutcome outcome =
         shrink_schedule(start, [this](const Scenario& candidate) { return fails(candidate); },
-                        {.candidates = settings_.number("candidates"),
+                        {.candidates = request_.candidates(),
                          .stop = [this] { return over(); },
                          .failing_many = [this](const std::vector<Scenario>& wave) { return fail_together(wave); },
                          .at_once = core_count()});
@@ -147,9 +146,9 @@ class Shrinking {
     ScenarioFile scenario = scenario_of(result, out_.stem().string());
     // What cannot be written is told; the finding is told all the same.
     const bool kept = told(write_file(out_, to_json(scenario)));
-    if (settings_.given("save")) {
+    if (request_.save.is_given()) {
       // A regression outlives this build: it expects the failure, not every step of it.
-      const std::filesystem::path saved = settings_.text("save");
+      const std::filesystem::path saved = request_.save();
       ScenarioFile regression = scenario;
       regression.name = saved.stem().string();
       regression.hash.reset();
@@ -203,7 +202,7 @@ class Shrinking {
     console_.result(text);
   }
 
-  const Settings& settings_;
+  const Request& request_;
   Console& console_;
   Duration limit_;
   Stopwatch watch_;
@@ -215,8 +214,8 @@ class Shrinking {
 
 }  // namespace
 
-int shrink_simulation(const std::filesystem::path& scenario, const Settings& settings, Console& console) {
-  return Shrinking(settings, console).go(scenario);
+int shrink_simulation(const std::filesystem::path& scenario, const Request& request, Console& console) {
+  return Shrinking(request, console).go(scenario);
 }
 
 }  // namespace faultline::cli

@@ -86,12 +86,12 @@ Totals totals_of(const SeedsResult& result) {
 
 class SimVerb {
  public:
-  SimVerb(const Settings& settings, Console& console) : settings_(settings), console_(console) {}
+  SimVerb(const Request& request, Console& console) : request_(request), console_(console) {}
 
   int go() {
-    const auto range = parse_seeds(settings_.text("seeds"));
+    const auto range = parse_seeds(request_.seeds());
     if (!range) return fail(range.error(), console_);
-    auto run = sim_run_of(settings_);
+    auto run = sim_run_of(request_);
     if (!run) return fail(run.error(), console_);
     run_ = std::move(run).value();
     run_.seed = range.value().first;
@@ -102,7 +102,7 @@ class SimVerb {
     Seeds seeds({.first = range.value().first,
                  .last = range.value().last,
                  .run = run_,
-                 .keep_going = settings_.flag("keep-going"),
+                 .keep_going = request_.keep_going(),
                  .threads = threads(),
                  .interrupted = [] { return interrupts() > 0; },
                  .progress =
@@ -124,7 +124,7 @@ class SimVerb {
 
  private:
   [[nodiscard]] unsigned threads() const {
-    const std::uint64_t asked = settings_.number("threads");
+    const std::uint64_t asked = request_.threads();
     return asked == 0 ? core_count() : static_cast<unsigned>(std::min<std::uint64_t>(asked, 1024));
   }
 
@@ -137,7 +137,7 @@ class SimVerb {
 
   // A run directory for the first few; the command alone for the others.
   void describe(const SeedResult& seed) {
-    Failure failure{.seed = &seed, .repro = sim_command_line(settings_, seed.seed), .directory = {}, .block = {}};
+    Failure failure{.seed = &seed, .repro = sim_command_line(request_, seed.seed), .directory = {}, .block = {}};
     if (seed.mismatch.empty() && seed.failure.empty() && failures_.size() < most_directories) write_run(seed, failure);
     failures_.push_back(std::move(failure));
   }
@@ -150,10 +150,10 @@ class SimVerb {
     run.trace = run.explain = true;
     const SimResult result = run_simulation(run);
     auto directory = RunDirectory::create(
-        settings_.text("out"), fmt::format("sim-{}-{}", result.run.workload.value_or("run"), seed.seed), utc_compact());
+        request_.out(), fmt::format("sim-{}-{}", result.run.workload.value_or("run"), seed.seed), utc_compact());
     if (!directory) return console_.error(directory.error().to_string());
-    Settings own = settings_;
-    own.set("seeds", fmt::format("{}..{}", seed.seed, seed.seed));
+    Request own = request_;
+    own.seeds.set(fmt::format("{}..{}", seed.seed, seed.seed));
     ReportInput input = report_input_of(result, directory.value());
     keep_or_tell(write_file(directory.value().file("run.toml"), own.to_toml()), input, console_);
     write_simulation(directory.value(), result, input, console_);
@@ -212,7 +212,7 @@ class SimVerb {
   }
 
   // Else the probes are also of seeds that were under way by chance.
-  [[nodiscard]] bool all_ran() const { return failures_.empty() || settings_.flag("keep-going"); }
+  [[nodiscard]] bool all_ran() const { return failures_.empty() || request_.keep_going(); }
 
   [[nodiscard]] std::string told_repeats() const {
     const auto differing = std::count_if(result_.seeds.begin(), result_.seeds.end(),
@@ -238,7 +238,7 @@ class SimVerb {
     const int code = exit_code();
     nlohmann::ordered_json object{
         {"schema", 1},           {"verdict", code == 1 ? "invalid" : code == 0 ? "valid" : "unknown"},
-        {"exit_code", code},     {"seeds", settings_.text("seeds")},
+        {"exit_code", code},     {"seeds", request_.seeds()},
         {"runs", totals_.seeds}, {"failed", failures_.size()}};
     object["failures"] = nlohmann::ordered_json::array();
     for (const Failure& failure : failures_) {
@@ -273,7 +273,7 @@ class SimVerb {
     console_.result(object.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n");
   }
 
-  const Settings& settings_;
+  const Request& request_;
   Console& console_;
   SimRun run_;
   SeedsResult result_;
@@ -283,6 +283,6 @@ class SimVerb {
 
 }  // namespace
 
-int sim_command(const Settings& settings, Console& console) { return SimVerb(settings, console).go(); }
+int sim_command(const Request& request, Console& console) { return SimVerb(request, console).go(); }
 
 }  // namespace faultline::cli

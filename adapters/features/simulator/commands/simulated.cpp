@@ -10,7 +10,7 @@
 #include "adapters/options/units.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "nemesis/action.hpp"
 #include "nemesis/effects.hpp"
 #include "reports/outcome.hpp"
@@ -76,14 +76,14 @@ auto judge_simulated(const SimResult& result, Console& console) {
 
 }  // namespace
 
-Result<SimRun> sim_run_of(const Settings& settings) {
-  SimRun run{.target = settings.text("target")};
+Result<SimRun> sim_run_of(const Request& asked) {
+  SimRun run{.target = asked.target()};
   for (const auto& [option, name] : run_options) {
-    if (!settings.given(option)) continue;
-    if (auto set = sim::set_option(target_of(run), run, name, settings.text(option)); !set) return set.error();
+    if (!asked[option].is_given()) continue;
+    if (auto set = sim::set_option(target_of(run), run, name, asked[option].text()); !set) return set.error();
   }
-  if (settings.given("rate")) run.rate = settings.rate("rate");
-  for (const std::string& pair : settings.list("options")) {
+  if (asked.rate.is_given()) run.rate = asked.rate();
+  for (const std::string& pair : asked.options()) {
     const std::size_t equals = pair.find('=');
     if (equals == std::string::npos || pair.starts_with("target="))
       return Error::bad_input(fmt::format("--options {}: expected KEY=VALUE", pair), "e.g. --options fsync=off");
@@ -93,12 +93,12 @@ Result<SimRun> sim_run_of(const Settings& settings) {
   return run;
 }
 
-std::string sim_command_line(const Settings& settings, std::uint64_t seed) {
+std::string sim_command_line(const Request& asked, std::uint64_t seed) {
   std::string line = fmt::format("{} sim --seeds {}..{}", called_as(), seed, seed);
-  for (const std::string_view option :
-       option_names("target", "consistency", "workload", "nemesis", "preset", "nodes", "concurrency", "keys", "rate",
-                    "reads", "time-limit", "operation-timeout", "detectors", "options")) {
-    if (settings.given(option)) line += fmt::format(" --{} {}", option, shell_word(settings.text(option)));
+  for (const Option& option : OptionList{asked.target, asked.consistency, asked.workload, asked.nemesis, asked.preset,
+                                         asked.nodes, asked.concurrency, asked.keys, asked.rate, asked.reads,
+                                         asked.time_limit, asked.operation_timeout, asked.detectors, asked.options}) {
+    if (option.is_given()) line += fmt::format(" --{} {}", option.name(), shell_word(option.text()));
   }
   return line;
 }

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "adapters/cli/console.hpp"
-#include "adapters/options/settings.hpp"
+#include "adapters/options/request.hpp"
 #include "adapters/run/results/run_directory.hpp"
 #include "scenario.hpp"
 
@@ -17,9 +17,9 @@ namespace faultline::cli {
 using runner::RunDirectory;
 
 // The run that the options of `sim` ask for, without a seed; whatever they leave out is drawn for each seed.
-Result<sim::SimRun> sim_run_of(const Settings& settings);
+Result<sim::SimRun> sim_run_of(const Request& asked);
 // The same command for one seed.
-std::string sim_command_line(const Settings& settings, std::uint64_t seed);
+std::string sim_command_line(const Request& asked, std::uint64_t seed);
 
 // What the pages say of it, but for its directory and command. `history` of the input points into the result.
 ReportInput simulated_input(const sim::SimResult& result);

@@ -12,8 +12,8 @@
 #include "adapters/live/local/spawn.hpp"
 #include "adapters/live/secrets/masking.hpp"
 #include "channel.hpp"
-#include "history/bytes/input.hpp"
-#include "history/json/json.hpp"
+#include "history/read/bytes/input.hpp"
+#include "history/read/json/json.hpp"
 
 namespace faultline::systems {
 namespace {

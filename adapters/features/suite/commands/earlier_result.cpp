@@ -6,23 +6,23 @@
 #include <set>
 
 #include "adapters/platform/read_file.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 
 namespace faultline::cli {
 namespace {
 
 namespace fs = std::filesystem;
 
-fs::path folder_of_results(const Settings& settings, const std::string& system) {
-  return settings.given("out") ? fs::path(settings.text("out")) : fs::path("suites") / system;
+fs::path folder_of_results(const Request& asked, const std::string& system) {
+  return asked.out.is_given() ? fs::path(asked.out()) : fs::path("suites") / system;
 }
 
 // The newest first.
-std::set<fs::path, std::greater<>> result_files(const Settings& settings, const std::string& system) {
-  if (settings.given("out")) return {folder_of_results(settings, system) / "suite.json"};
+std::set<fs::path, std::greater<>> result_files(const Request& asked, const std::string& system) {
+  if (asked.out.is_given()) return {folder_of_results(asked, system) / "suite.json"};
   std::set<fs::path, std::greater<>> files;
   std::error_code ignored;
-  for (const fs::directory_entry& entry : fs::directory_iterator(folder_of_results(settings, system), ignored))
+  for (const fs::directory_entry& entry : fs::directory_iterator(folder_of_results(asked, system), ignored))
     files.insert(entry.path() / "suite.json");
   return files;
 }
@@ -58,12 +58,11 @@ campaign::TestMarks marks_in_result(const Value& result) {
 
 }  // namespace
 
-Result<campaign::FailedCases> cases_to_play_again(campaign::SuiteCases cases, const Settings& settings,
+Result<campaign::FailedCases> cases_to_play_again(campaign::SuiteCases cases, const Request& asked,
                                                   const std::string& system) {
-  if (settings.given("test"))
-    return Error::bad_input("--failed and --test both choose the tests", "remove one of them");
+  if (asked.test.is_given()) return Error::bad_input("--failed and --test both choose the tests", "remove one of them");
   std::vector<Value> results;
-  for (const fs::path& file : result_files(settings, system)) {
+  for (const fs::path& file : result_files(asked, system)) {
     const auto result = read_suite_result(file, system);
     if (!result) continue;
     results.push_back(*result);
@@ -71,7 +70,7 @@ Result<campaign::FailedCases> cases_to_play_again(campaign::SuiteCases cases, co
   }
   if (results.empty())
     return Error::bad_input(
-        "--failed: " + folder_of_results(settings, system).string() + " has no result of a suite of " + system,
+        "--failed: " + folder_of_results(asked, system).string() + " has no result of a suite of " + system,
         "run the suite once without --failed, or name its directory with --out");
   return campaign::choose_failed_cases(std::move(cases), results);
 }

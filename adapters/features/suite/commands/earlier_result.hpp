@@ -4,13 +4,13 @@
 #include <filesystem>
 
 #include "adapters/features/suite/planning/compare/failed_cases.hpp"
-#include "adapters/options/settings.hpp"
+#include "adapters/options/request.hpp"
 
 namespace faultline::cli {
 
 // It reads the result in --out, or else those of this system back to its last whole suite.
 // Bad input: there is no result.
-Result<campaign::FailedCases> cases_to_play_again(campaign::SuiteCases cases, const Settings& settings,
+Result<campaign::FailedCases> cases_to_play_again(campaign::SuiteCases cases, const Request& asked,
                                                   const std::string& system);
 
 // Sets the baseline of the matrix, and makes its findings known: they are not the doing of the change under test.

@@ -7,9 +7,7 @@
 #include <fmt/format.h>
 
 #include "adapters/cli/check/judge.hpp"
-#include "adapters/cli/run/configure.hpp"
 #include "adapters/cli/run/features.hpp"
-#include "adapters/cli/targets/targets.hpp"
 #include "adapters/features/campaign/commands/preparation.hpp"
 #include "adapters/features/campaign/commands/print.hpp"
 #include "adapters/features/campaign/commands/tested_commit.hpp"
@@ -49,13 +47,13 @@ toml::table table_of_target(const campaign::Subject& target) {
 
 // A hunt stores this file, from which `merge` learns its plan.
 // The known findings come first, so that their errors have the lines of the user's file.
-Result<std::string> campaign_file_of(const Settings& settings) {
-  const auto target = tested_target(settings);
+Result<std::string> campaign_file_of(const Request& asked) {
+  const auto target = tested_target(asked);
   if (!target) return target.error();
   const std::string& name = target.value().name;
-  const auto known = known_tables(settings, name);
+  const auto known = known_tables(asked, name);
   if (!known) return known.error();
-  const campaign::Hunt chosen = chosen_runs(settings);
+  const campaign::Hunt chosen = chosen_runs(asked);
   toml::table hunt{{"target", name}};
   toml::array workloads;
   for (const std::string& workload : chosen.workloads) workloads.push_back(workload);
@@ -64,7 +62,7 @@ Result<std::string> campaign_file_of(const Settings& settings) {
   if (chosen.seed) hunt.insert("seed", static_cast<std::int64_t>(*chosen.seed));
   const toml::table file{{"hunt", std::move(hunt)},
                          {"targets", toml::table{{name, table_of_target(target.value())}}},
-                         {"budget", toml::table{{"total", settings.text("budget")}}}};
+                         {"budget", toml::table{{"total", asked.budget.text()}}}};
   return known.value() + "\n" + toml_text(file);
 }
 
@@ -81,8 +79,8 @@ Result<campaign::HuntOffer> offer_of(campaign::Matrix& matrix, const SavedFindin
   const campaign::Subject& target = matrix.targets[matrix.hunt->target];
   if (target.simulated) return Error::bad_input("a hunt requires a live target", "use `faultline sim --preset hunt`");
   campaign::RunSpec run = run_without_faults(matrix);
-  const auto settings = settings_of(matrix, run);
-  const auto config = settings ? configure_run(settings.value(), nullptr, console) : settings.error();
+  const auto asked = settings_of(matrix, run);
+  const auto config = asked ? resolve(asked.value(), console) : asked.error();
   if (!config) return config.error();
   const runner::SystemConfig& system = config.value().system;
   matrix.tested = digest_of_tested({config.value()});
@@ -101,25 +99,25 @@ Result<campaign::HuntOffer> offer_of(campaign::Matrix& matrix, const SavedFindin
   for (const auto& [name, reproducer] : regressions) {
     runner::RunConfig& test = with_given_faults.emplace_back(config.value());
     test.faults.packages = runner::packages_of(reproducer.schedule());
-    test.faults.uses_disk_images = reproducer.run.uses_disk_images;
+    test.faults.uses_disk_images = reproducer.uses_disk_images();
     if (auto fine = runner::refuse_missing_faults(test); !fine)
       return Error::bad_input(fmt::format("the regression test {}: {}", escape_controls(name), fine.error().message),
                               fine.error().remedy);
   }
-  const SuiteSubject subject = suite_subject(target.options, settings.value(), config.value(), offer.workloads);
+  const SuiteSubject subject = suite_subject(target.options, asked.value(), config.value(), offer.workloads);
   if (subject.offer.lack.empty()) offer.suite = enumerate_cases(campaign::choose_variants({}).value(), subject.offer);
   offer.suite_options = subject.options;
   offer.to_walks = subject.offer;
   if (system.placement.exists_once) offer.most_at_once = 1;
-  if (auto agreed = confirm_run(config.value(), settings.value().flag("yes"), console); !agreed) return agreed.error();
-  if (auto tried = try_logins(with_given_faults); !tried) return tried.error();
+  if (auto agreed = consent().ask(config.value(), asked.value().yes(), console); !agreed) return agreed.error();
+  if (auto tried = consent().try_logins(with_given_faults); !tried) return tried.error();
   if (auto built = config.value().is_deterministic ? deterministic::build_kernel_once(console) : Result<void>(); !built)
     return built.error();
   return offer;
 }
 
-fs::path directory_of(const campaign::Matrix& matrix, const campaign::Shard& shard, const Settings& settings) {
-  if (settings.given("out")) return settings.text("out");
+fs::path directory_of(const campaign::Matrix& matrix, const campaign::Shard& shard, const Request& asked) {
+  if (asked.out.is_given()) return asked.out();
   const fs::path parent = fs::path("hunts") / matrix.name;
   if (const auto unfinished = unfinished_hunt_in(parent, matrix, shard)) return *unfinished;
   const std::string name = utc_compact() + (shard.whole() ? "" : fmt::format("-{}", shard.index + 1));
@@ -138,24 +136,24 @@ Result<campaign::HuntState> state_in(const fs::path& directory, const campaign::
 
 }  // namespace
 
-int hunt(campaign::Matrix matrix, const std::string& toml, const Settings& settings, Console& console) {
-  if (settings.given("parallel")) matrix.budget.parallel = settings.number("parallel");
-  if (settings.flag("deterministic")) matrix.targets[matrix.hunt->target].options["deterministic"] = "true";
+int hunt(campaign::Matrix matrix, const std::string& toml, const Request& asked, Console& console) {
+  if (asked.parallel.is_given()) matrix.budget.parallel = asked.parallel();
+  if (asked.deterministic()) matrix.targets[matrix.hunt->target].options["deterministic"] = "true";
   warn_of_expired_failures(matrix, console);
-  const auto shard = shard_in(settings);
+  const auto shard = shard_in(asked);
   const auto regressions = shard ? read_regressions(matrix) : shard.error();
   auto offer = regressions ? offer_of(matrix, regressions.value(), console) : regressions.error();
   if (!offer) return fail(offer.error(), console);
-  if (settings.given("episodes")) offer.value().most_episodes = settings.number("episodes");
+  if (asked.episodes.is_given()) offer.value().most_episodes = asked.episodes();
   const std::string plan = fmt::format("{} of {}", to_text(matrix.budget.total), join(offer.value().workloads, ", "));
-  if (settings.asks_for("dry-run")) {
+  if (asked.dry_run.is_asked_for()) {
     console.result(console.json()
                        ? to_json(Value::map({{"schema", 1}, {"campaign", matrix.name}, {"hunt", plan}})) + "\n"
                        : fmt::format("a hunt of {} with the workloads {}; it plans its runs as it goes\n",
                                      to_text(matrix.budget.total), join(offer.value().workloads, ", ")));
     return 0;
   }
-  const fs::path out = directory_of(matrix, shard.value(), settings);
+  const fs::path out = directory_of(matrix, shard.value(), asked);
   const auto done = campaign::add_recorded_runs(matrix, out);
   if (!done) return fail(done.error(), console);
   auto folder = campaign::CampaignFolder::open(out, matrix, toml, shard.value(), utc_text());
@@ -169,10 +167,10 @@ int hunt(campaign::Matrix matrix, const std::string& toml, const Settings& setti
                    ? plan
                    : fmt::format("resuming after {} runs in {:.0f} s", matrix.runs.size(), state.value().seconds));
   campaign::CampaignPages pages{.out = out,
-                                .history = settings.given("history") ? settings.text("history") : matrix.history,
+                                .history = asked.history.is_given() ? asked.history() : matrix.history,
                                 .shard = shard.value(),
                                 .going_on = true};
-  pages.takes_options_of_run = settings.arguments().empty();
+  pages.takes_options_of_run = asked.arguments.empty();
   matrix.baseline =
       baseline_of(campaign::campaigns_before(folder.value().header().began, pages.history, matrix.name, nullptr));
   const auto names_tests = [](const KnownFinding& table) { return !table.tests.empty(); };
@@ -194,17 +192,17 @@ int hunt(campaign::Matrix matrix, const std::string& toml, const Settings& setti
   if (code == 0 && !end.failure && matrix.runs.size() == done.value().size())
     return fail(stale_pass_in(folder.value()), console);
   print_campaign(report.value(), out, console);
-  if (settings.flag("open")) open_in_browser(out / "index.html", console);
+  if (asked.open()) open_in_browser(out / "index.html", console);
   return end.failure && code != invalid_exit ? end.failure->exit_code() : code;
 }
 
-int hunt_command(const Settings& settings, Console& console) {
-  if (settings.duration("budget") <= Duration())
+int hunt_command(const Request& asked, Console& console) {
+  if (asked.budget() <= Duration())
     return fail(Error::bad_input("--budget must be more than 0s", "try --budget 10m"), console);
-  const auto toml = campaign_file_of(settings);
+  const auto toml = campaign_file_of(asked);
   if (!toml) return fail(toml.error(), console);
-  auto matrix = campaign::read_matrix(settings.given("known") ? settings.text("known") : "hunt", toml.value());
-  return matrix ? hunt(std::move(matrix).value(), toml.value(), settings, console) : fail(matrix.error(), console);
+  auto matrix = campaign::read_matrix(asked.known.is_given() ? asked.known() : "hunt", toml.value());
+  return matrix ? hunt(std::move(matrix).value(), toml.value(), asked, console) : fail(matrix.error(), console);
 }
 
 }  // namespace faultline::cli

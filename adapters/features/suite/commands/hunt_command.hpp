@@ -7,6 +7,6 @@
 namespace faultline::cli {
 
 // Returns the exit code. `toml` is the text of the matrix. REQUIRES: matrix.hunt.
-int hunt(campaign::Matrix matrix, const std::string& toml, const Settings& settings, Console& console);
+int hunt(campaign::Matrix matrix, const std::string& toml, const Request& asked, Console& console);
 
 }  // namespace faultline::cli

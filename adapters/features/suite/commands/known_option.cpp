@@ -9,7 +9,7 @@
 #include "adapters/features/campaign/ledger/matrix.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/toml_text.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 
 namespace faultline::cli {
 namespace {
@@ -28,12 +28,11 @@ fs::path file_of_description(const fs::path& given) {
   return fs::weakly_canonical(fs::is_directory(given, ignored) ? given / "system.toml" : given, ignored);
 }
 
-bool is_same_system(const campaign::Options& of_campaign, const Settings& settings) {
-  if (!settings.given("system"))
-    return of_campaign.contains("target") && of_campaign.at("target") == settings.text("target");
+bool is_same_system(const campaign::Options& of_campaign, const Request& asked) {
+  if (!asked.system.is_given()) return of_campaign.contains("target") && of_campaign.at("target") == asked.target();
   return of_campaign.contains("system") &&
-         file_of_description(fs::path(settings.text("known")).parent_path() / of_campaign.at("system")) ==
-             file_of_description(settings.text("system"));
+         file_of_description(fs::path(asked.known()).parent_path() / of_campaign.at("system")) ==
+             file_of_description(asked.system());
 }
 
 // Strings and their lists are the same in JSON and in TOML.
@@ -56,16 +55,16 @@ std::string known_table_text(const KnownFinding& table) {
 }
 
 // A campaign may have several targets, and calls them as it likes.
-Result<std::vector<KnownFinding>> tables_of_campaign(const std::string& toml, const Settings& settings,
+Result<std::vector<KnownFinding>> tables_of_campaign(const std::string& toml, const Request& asked,
                                                      const std::string& target) {
-  const auto matrix = campaign::read_matrix(settings.text("known"), toml);
+  const auto matrix = campaign::read_matrix(asked.known(), toml);
   if (!matrix) return matrix.error();
   std::set<std::string> names;
   for (const campaign::Subject& one : matrix.value().targets) {
-    if (!one.simulated && (one.name == target || is_same_system(one.options, settings))) names.insert(one.name);
+    if (!one.simulated && (one.name == target || is_same_system(one.options, asked))) names.insert(one.name);
   }
   if (names.empty())
-    return Error::bad_input(settings.text("known") + ": none of its targets is this system",
+    return Error::bad_input(asked.known() + ": none of its targets is this system",
                             "give one of them this description, or the name " + target);
   std::vector<KnownFinding> tables;
   for (const KnownFinding& table : matrix.value().known) {
@@ -74,9 +73,9 @@ Result<std::vector<KnownFinding>> tables_of_campaign(const std::string& toml, co
   return tables;
 }
 
-Result<std::string> text_of_known_file(const Settings& settings) {
-  if (!settings.given("known")) return std::string();
-  const std::string given = settings.text("known");
+Result<std::string> text_of_known_file(const Request& asked) {
+  if (!asked.known.is_given()) return std::string();
+  const std::string given = asked.known();
   std::error_code ignored;
   const bool is_own_list = fs::is_regular_file(given, ignored) && ::access(given.c_str(), X_OK) != 0;
   if (given == "etcd" && !is_own_list) return std::string(R"(known = "etcd")");
@@ -87,17 +86,17 @@ Result<std::string> text_of_known_file(const Settings& settings) {
 
 }  // namespace
 
-Result<std::vector<KnownFinding>> known_findings(const Settings& settings, const campaign::Subject& target) {
-  const auto text = text_of_known_file(settings);
+Result<std::vector<KnownFinding>> known_findings(const Request& asked, const campaign::Subject& target) {
+  const auto text = text_of_known_file(asked);
   if (!text) return text.error();
-  if (is_campaign_file(text.value())) return tables_of_campaign(text.value(), settings, target.name);
-  return campaign::read_known_findings(settings.text("known"), text.value(), target);
+  if (is_campaign_file(text.value())) return tables_of_campaign(text.value(), asked, target.name);
+  return campaign::read_known_findings(asked.known(), text.value(), target);
 }
 
-Result<std::string> known_tables(const Settings& settings, const std::string& target) {
-  auto file = text_of_known_file(settings);
+Result<std::string> known_tables(const Request& asked, const std::string& target) {
+  auto file = text_of_known_file(asked);
   if (!file || !is_campaign_file(file.value())) return file;
-  const auto tables = tables_of_campaign(file.value(), settings, target);
+  const auto tables = tables_of_campaign(file.value(), asked, target);
   if (!tables) return tables.error();
   std::string text;
   for (const KnownFinding& table : tables.value()) text += known_table_text(table);

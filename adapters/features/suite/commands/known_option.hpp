@@ -5,13 +5,13 @@
 #include <vector>
 
 #include "adapters/features/campaign/ledger/matrix.hpp"
-#include "adapters/options/settings.hpp"
+#include "adapters/options/request.hpp"
 
 namespace faultline::cli {
 
 // Empty without the option.
-Result<std::vector<KnownFinding>> known_findings(const Settings& settings, const campaign::Subject& target);
+Result<std::vector<KnownFinding>> known_findings(const Request& asked, const campaign::Subject& target);
 // Returns the tables as TOML, for a campaign whose only target has this name. Empty without the option.
-Result<std::string> known_tables(const Settings& settings, const std::string& target);
+Result<std::string> known_tables(const Request& asked, const std::string& target);
 
 }  // namespace faultline::cli

@@ -3,8 +3,7 @@
 #include <fmt/format.h>
 
 #include "adapters/cli/check/judge.hpp"
-#include "adapters/cli/run/configure.hpp"
-#include "adapters/features/campaign/commands/reproduce/conversion.hpp"
+#include "adapters/configure/resolve.hpp"
 #include "adapters/features/campaign/triage/finding_file.hpp"
 #include "adapters/features/suite/planning/suite_planner.hpp"
 #include "adapters/platform/spelling.hpp"
@@ -16,7 +15,7 @@ namespace fs = std::filesystem;
 
 // Stores the failure's rate with the run, so that `replay --confirm` knows how many runs show a fix.
 Result<void> save_rate(const fs::path& run, const reports::SuiteProblem& failure, const std::string& cause) {
-  auto read = triage::read_reproducer(run, cause, read_run_options);
+  auto read = triage::read_reproducer(run, cause);
   if (!read) return read.error();
   triage::Reproducer& reproducer = read.value();
   if (failure.failures_alone == 0 || reproducer.episode.episodes.empty()) return {};
@@ -31,13 +30,13 @@ Result<void> save_rate(const fs::path& run, const reports::SuiteProblem& failure
 Result<runner::FinishedRun> reopen_run(const fs::path& path, const reports::SuiteProblem& failure,
                                        const std::string& cause) {
   const auto directory = RunDirectory::open(path);
-  const auto settings = directory ? Settings::from_file(*find_verb("run"), path / "run.toml") : directory.error();
-  if (!settings) return settings.error();
+  const auto asked = directory ? Request::from_file(path / "run.toml") : directory.error();
+  if (!asked) return asked.error();
   runner::Presentation presentation{.focus = cause};
   if (failure.repeats > 0)
     presentation.trials = {{"alone", fmt::format("recurred in {} of {} runs", failure.recurrences, failure.repeats)}};
-  Console quiet(Settings::parse(*find_verb("suite"), {"--quiet"}).value());
-  return runner::conclude_recorded(recorded_config(settings.value()), directory.value(), quiet, {}, presentation);
+  Console quiet(Request::parse(*find_verb("suite"), {"--quiet"}).value());
+  return runner::conclude_recorded(recorded_config(asked.value()), directory.value(), quiet, {}, presentation);
 }
 
 void add_steps(reports::SuiteProblem& failure, const runner::FinishedRun& run) {

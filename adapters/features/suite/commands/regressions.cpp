@@ -1,6 +1,5 @@
 #include "regressions.hpp"
 
-#include "adapters/features/campaign/commands/reproduce/conversion.hpp"
 #include "adapters/features/campaign/triage/finding_file.hpp"
 #include "adapters/features/suite/hunt/hunt_directory.hpp"
 #include "adapters/options/inheritance.hpp"
@@ -25,18 +24,18 @@ bool is_finding_file(const fs::path& file) {
 
 // The options of a regression test, on the system that is hunted.
 campaign::Options regression_options(const triage::Reproducer& saved, const campaign::Options& hunted) {
-  const Settings settings = to_settings(saved.run.fitted_to(saved.episode));
-  campaign::Options options{{"workload", settings.text("workload")}};
+  const Request asked = saved.request();
+  campaign::Options options{{"workload", asked.workload()}};
   for (const OptionSpec& option : find_verb("run")->options) {
-    if (settings.given(option.name) && option.name != "seed")
-      options[std::string(option.name)] = settings.concealed_text(option.name);
+    if (asked[option.name].is_given() && option.name != "seed")
+      options[std::string(option.name)] = asked[option.name].concealed_text();
   }
-  for (const auto& [name, text] : settings.parameters()) options["parameters." + name] = text;
-  for (const auto& [name, text] : settings.nemesis_parameters()) {
+  for (const auto& [name, text] : asked.parameters) options["parameters." + name] = text;
+  for (const auto& [name, text] : asked.fault_keys) {
     if (name.ends_with(".mechanism")) options["nemesis." + name] = text;
   }
   const auto is_of_hunted_system = [&](const std::string& name) {
-    return inherits(ChildRun::regression, settings.text("workload"), name);
+    return inherits(ChildRun::regression, asked.workload(), name);
   };
   // A recorded parameter holds unless the hunt sets it.
   std::erase_if(options, [&](const auto& option) {
@@ -64,11 +63,11 @@ Result<SavedFindings> read_regressions(const campaign::Matrix& matrix) {
   }
   SavedFindings saved;
   for (const fs::path& file : triage::finding_files_in(directory)) {
-    auto read = triage::read_finding_file(file, read_run_options);
+    auto read = triage::read_finding_file(file);
     // The default directory may be the user's own, with other files.
     if (!read && !description.empty() && !is_finding_file(file)) continue;
     if (!read) return read.error();
-    const fs::path own = description_file(read.value().run.system);
+    const fs::path own = description_file(read.value().run.system());
     if (description.empty() || fs::equivalent(own, description_file(description), ignored))
       saved.emplace(file.stem().string(), std::move(read).value());
   }

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "adapters/cli/run/configure.hpp"
+#include "adapters/configure/resolve.hpp"
 #include "adapters/features/campaign/commands/preparation.hpp"
 #include "adapters/features/campaign/commands/tested_commit.hpp"
 #include "adapters/features/suite/feature.hpp"
@@ -15,7 +15,7 @@
 #include "adapters/run/record/conclude.hpp"
 #include "earlier_result.hpp"
 #include "history/base/phrases.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "known_option.hpp"
 #include "problem_accounts.hpp"
 #include "suite_directory.hpp"
@@ -52,14 +52,14 @@ void list_tests(const campaign::SuiteCases& cases, Console& console) {
 }
 
 // It has no runs yet. The engine adds each one when it has ended.
-Result<campaign::Matrix> matrix_of_suite(const Settings& settings) {
-  const auto target = tested_target(settings);
-  auto known = target ? known_findings(settings, target.value()) : target.error();
+Result<campaign::Matrix> matrix_of_suite(const Request& asked) {
+  const auto target = tested_target(asked);
+  auto known = target ? known_findings(asked, target.value()) : target.error();
   if (!known) return known.error();
   return campaign::Matrix{.name = target.value().name,
                           .targets = {target.value()},
                           .known = std::move(known).value(),
-                          .hunt = chosen_runs(settings)};
+                          .hunt = chosen_runs(asked)};
 }
 
 Result<SuiteSubject> subject_of(const campaign::Matrix& matrix, Console& console) {
@@ -73,18 +73,18 @@ Result<SuiteSubject> subject_of(const campaign::Matrix& matrix, Console& console
 }
 
 // The user's command, without the options that only choose tests or the output.
-std::string command_of_suite(const Settings& settings, campaign::Options given) {
-  const char* const subject = settings.given("system") ? "system" : "target";
-  std::string command = called_as() + " suite " + campaign::setting_words(subject, settings.text(subject));
+std::string command_of_suite(const Request& asked, campaign::Options given) {
+  const std::string subject = asked.system.is_given() ? "system" : "target";
+  std::string command = called_as() + " suite " + campaign::setting_words(subject, asked[subject].text());
   given.erase(subject);
-  if (settings.given("workload")) given["workload"] = settings.text("workload");
+  if (asked.workload.is_given()) given["workload"] = asked.workload();
   for (const auto& [key, value] : given) command += " " + campaign::setting_words(key, value);
   return command;
 }
 
 // Without paths, which may differ between the machines.
-std::string plan_of_shards(const Settings& settings, const campaign::Options& given) {
-  std::string plan = settings.text("workload") + " " + settings.text("test");
+std::string plan_of_shards(const Request& asked, const campaign::Options& given) {
+  std::string plan = asked.workload() + " " + asked.test.text();
   for (const auto& [key, value] : given) {
     if (key != "system" && key != "binary" && key != "upgrade-to") plan += " " + campaign::setting_words(key, value);
   }
@@ -102,27 +102,26 @@ void note_known_tables(const std::vector<KnownFinding>& tables, campaign::Played
   }
 }
 
-Result<campaign::PlayedSuite> plan_suite(const Settings& settings, campaign::Matrix& matrix,
-                                         campaign::SuiteCases cases) {
+Result<campaign::PlayedSuite> plan_suite(const Request& asked, campaign::Matrix& matrix, campaign::SuiteCases cases) {
   const campaign::Subject& target = matrix.targets[matrix.hunt->target];
   campaign::PlayedSuite planned{.system = target.name,
                                 .commit = tested_commit(matrix),
                                 .utc = utc_text(),
-                                .command = command_of_suite(settings, target.options),
-                                .plan = plan_of_shards(settings, target.options),
+                                .command = command_of_suite(asked, target.options),
+                                .plan = plan_of_shards(asked, target.options),
                                 .seed = matrix.hunt->seed.value_or(random_seed()),
-                                .are_tests_named = settings.given("test")};
-  if (settings.given("known")) planned.known_option = " " + campaign::setting_words("known", settings.text("known"));
-  if (settings.given("budget") && settings.duration("budget") <= Duration())
+                                .are_tests_named = asked.test.is_given()};
+  if (asked.known.is_given()) planned.known_option = " " + campaign::setting_words("known", asked.known());
+  if (asked.budget.is_given() && asked.budget() <= Duration())
     return Error::bad_input("--budget must be more than 0s", "try --budget 5m");
   note_known_tables(matrix.known, planned);
-  if (settings.given("baseline")) {
-    if (auto added = add_baseline(matrix, settings.text("baseline")); !added) return added.error();
+  if (asked.baseline.is_given()) {
+    if (auto added = add_baseline(matrix, asked.baseline()); !added) return added.error();
     planned.baseline = matrix.baseline;
   }
   planned.cases = std::move(cases);
-  if (settings.flag("failed")) {
-    auto chosen = cases_to_play_again(std::move(planned.cases), settings, target.name);
+  if (asked.failed()) {
+    auto chosen = cases_to_play_again(std::move(planned.cases), asked, target.name);
     if (!chosen) return chosen.error();
     planned.is_retry = !chosen.value().is_whole;
     planned.needs_enough = chosen.value().needs_enough;
@@ -131,7 +130,7 @@ Result<campaign::PlayedSuite> plan_suite(const Settings& settings, campaign::Mat
   }
 
   // A parallel job of a CI may be meant to play the whole suite, so its environment makes no shard.
-  const auto shard = settings.given("shard") ? shard_in(settings) : campaign::Shard();
+  const auto shard = asked.shard.is_given() ? shard_in(asked) : campaign::Shard();
   if (!shard) return shard.error();
   planned.shard = shard.value();
   // Every shard plays the basics, since it has to avoid what they show to be broken.
@@ -176,11 +175,11 @@ void announce_retry(reports::SuiteReport report, std::set<std::string>& told, Pr
   }
 }
 
-int play_suite(const Settings& settings, campaign::Matrix& matrix, campaign::PlayedSuite played,
+int play_suite(const Request& asked, campaign::Matrix& matrix, campaign::PlayedSuite played,
                const campaign::Options& options, Console& console) {
   const std::string name = utc_compact() + (played.shard.whole() ? "" : fmt::format("-{}", played.shard.index + 1));
-  const auto out = make_suite_directory(settings.given("out") ? fs::path(settings.text("out"))
-                                                              : fs::path("suites") / played.system / name);
+  const auto out =
+      make_suite_directory(asked.out.is_given() ? fs::path(asked.out()) : fs::path("suites") / played.system / name);
   if (!out) return fail(out.error(), console);
 
   const Stopwatch watch;
@@ -193,17 +192,16 @@ int play_suite(const Settings& settings, campaign::Matrix& matrix, campaign::Pla
   };
   ProblemAccounts accounts(console);
   std::set<std::string> told;
-  const campaign::SuiteEngine::Setup setup{
-      .options = options,
-      .out = out.value(),
-      .seed = played.seed,
-      .parallel = settings.given("parallel") ? settings.number("parallel") : 0,
-      .budget = settings.given("budget") ? settings.duration("budget") : Duration::max(),
-      .shard = played.shard,
-      .on_settled = [&](const std::vector<std::string_view>& tests) {
-        if (!tests.empty()) announce_tests(results(), tests, accounts, console);
-        if (played.is_retry) announce_retry(results(), told, accounts, console);
-      }};
+  const campaign::SuiteEngine::Setup setup{.options = options,
+                                           .out = out.value(),
+                                           .seed = played.seed,
+                                           .parallel = asked.parallel.is_given() ? asked.parallel() : 0,
+                                           .budget = asked.budget.is_given() ? asked.budget() : Duration::max(),
+                                           .shard = played.shard,
+                                           .on_settled = [&](const std::vector<std::string_view>& tests) {
+                                             if (!tests.empty()) announce_tests(results(), tests, accounts, console);
+                                             if (played.is_retry) announce_retry(results(), told, accounts, console);
+                                           }};
   campaign::SuiteEngine engine(matrix, played.cases, tally, setup, console);
   const campaign::PoolEnd end = engine.run();
   console.phase("report");
@@ -212,35 +210,35 @@ int play_suite(const Settings& settings, campaign::Matrix& matrix, campaign::Pla
   played.has_run_out_of_time = engine.has_run_out_of_time();
   if (end.failure) played.harness_error = runner::in_one_sentence(*end.failure);
   reports::SuiteReport report = results();
-  if (settings.given("shard")) {
+  if (asked.shard.is_given()) {
     const auto written = write_file(out.value() / shard_file, campaign::to_json(played));
     if (!written) report.harness_error = runner::in_one_sentence(written.error());
   }
-  return report_suite(std::move(report), accounts, settings, console);
+  return report_suite(std::move(report), accounts, asked, console);
 }
 
 }  // namespace
 
-int suite_command(const Settings& settings, Console& console) {
-  const auto variants = campaign::choose_variants(settings.list("test"));
+int suite_command(const Request& asked, Console& console) {
+  const auto variants = campaign::choose_variants(asked.test());
   if (!variants) return fail(variants.error(), console);
-  if (settings.flag("list") && !settings.given("system") && !settings.given("target")) {
+  if (asked.list() && !asked.system.is_given() && !asked.target.is_given()) {
     list_tests(enumerate_cases(variants.value(), {}), console);
     return 0;
   }
-  auto plan = matrix_of_suite(settings);
+  auto plan = matrix_of_suite(asked);
   const auto subject = plan ? subject_of(plan.value(), console) : plan.error();
   if (!subject) return fail(subject.error(), console);
   campaign::Matrix& matrix = plan.value();
-  auto planned = plan_suite(settings, matrix, enumerate_cases(variants.value(), subject.value().offer));
+  auto planned = plan_suite(asked, matrix, enumerate_cases(variants.value(), subject.value().offer));
   if (!planned) return fail(planned.error(), console);
-  if (settings.flag("list")) {
+  if (asked.list()) {
     list_tests(planned.value().cases, console);
     return 0;
   }
-  if (settings.flag("failed") && !planned.value().is_retry)
+  if (asked.failed() && !planned.value().is_retry)
     console.note("the last result leaves nothing to play again, so the whole suite is played");
-  return play_suite(settings, matrix, std::move(planned).value(), subject.value().options, console);
+  return play_suite(asked, matrix, std::move(planned).value(), subject.value().options, console);
 }
 
 }  // namespace faultline::cli

@@ -52,7 +52,7 @@ Result<fs::path> make_suite_directory(const fs::path& directory) {
   return out;
 }
 
-int report_suite(reports::SuiteReport report, ProblemAccounts& accounts, const Settings& settings, Console& console) {
+int report_suite(reports::SuiteReport report, ProblemAccounts& accounts, const Request& asked, Console& console) {
   const fs::path out = report.directory;
   std::error_code ignored;
   report.folder = fs::weakly_canonical(fs::absolute(out, ignored), ignored).string();
@@ -69,18 +69,18 @@ int report_suite(reports::SuiteReport report, ProblemAccounts& accounts, const S
   if (is_suite_directory(out)) fs::remove(out / unfinished_suite_file, ignored);
   console.summary(render_suite_markdown(report));
   console.result(console.json() ? render_suite_json(report) : render_suite_terminal(report, console.style()));
-  if (settings.flag("open")) open_in_browser(out / "index.html", console);
+  if (asked.open()) open_in_browser(out / "index.html", console);
   return report.exit_code();
 }
 
-int merge_suite_directories(const Settings& settings, Console& console) {
-  if (settings.given("history"))
+int merge_suite_directories(const Request& asked, Console& console) {
+  if (asked.history.is_given())
     return fail(Error::bad_input("--history is for campaigns and hunts", "give each shard of a suite --baseline"),
                 console);
-  auto whole = read_shards_of_suite(settings.arguments(), settings.text("out"));
-  const auto out = whole ? make_suite_directory(settings.text("out")) : whole.error();
+  auto whole = read_shards_of_suite(asked.arguments, asked.out());
+  const auto out = whole ? make_suite_directory(asked.out()) : whole.error();
   if (!out) return fail(out.error(), console);
-  for (const fs::path shard : settings.arguments()) {
+  for (const fs::path shard : asked.arguments) {
     if (auto copied = campaign::copy_tree(shard / "runs", out.value() / "runs"); !copied)
       return fail(copied.error(), console);
   }
@@ -90,7 +90,7 @@ int merge_suite_directories(const Settings& settings, Console& console) {
                     " --finding " + shell_word(finding.cause);
   }
   ProblemAccounts accounts(console);
-  return report_suite(whole.value().report(out.value().string()), accounts, settings, console);
+  return report_suite(whole.value().report(out.value().string()), accounts, asked, console);
 }
 
 }  // namespace faultline::cli

@@ -13,9 +13,9 @@ bool is_suite_directory(const std::string& directory);
 Result<std::filesystem::path> make_suite_directory(const std::filesystem::path& directory);
 
 // Writes the reports, prints the result, and returns the exit code.
-int report_suite(reports::SuiteReport report, ProblemAccounts& accounts, const Settings& settings, Console& console);
+int report_suite(reports::SuiteReport report, ProblemAccounts& accounts, const Request& asked, Console& console);
 
 // `faultline merge` for the shards of a suite.
-int merge_suite_directories(const Settings& settings, Console& console);
+int merge_suite_directories(const Request& asked, Console& console);
 
 }  // namespace faultline::cli

@@ -4,8 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "adapters/cli/run/configure.hpp"
-#include "adapters/cli/targets/targets.hpp"
+#include "adapters/configure/stages.hpp"
 #include "adapters/features/suite/presets/episode_options.hpp"
 #include "adapters/features/suite/presets/preset_options.hpp"
 #include "adapters/options/inheritance.hpp"
@@ -190,7 +189,7 @@ std::optional<Schedule> with_snapshot_action(const runner::RunConfig& config) {
   return schedule;
 }
 
-SuiteSubject suite_subject(const campaign::Options& given, Settings settings, runner::RunConfig config,
+SuiteSubject suite_subject(const campaign::Options& given, const Request& asked, runner::RunConfig config,
                            const std::vector<std::string>& workloads) {
   const std::string workload = suite_workload(workloads, config.system);
   std::string lack = lack_of_system(config);
@@ -199,22 +198,21 @@ SuiteSubject suite_subject(const campaign::Options& given, Settings settings, ru
   if (!lack.empty()) return {.offer = {.lack = lack}, .options = {}};
 
   config.workload = find_workload(workload).value();
-  settings.set("workload", workload);
-  settings.set("preset", "hunt");
-  SuiteSubject subject{offer_to_suite(given, config, groups_of_preset(settings, config)),
+  SuiteSubject subject{offer_to_suite(given, config, groups_of_preset("hunt", config)),
                        inherited_options(given, ChildRun::suite, workload)};
   offer_functions(subject.offer, workloads, config);
   subject.options["workload"] = workload;
   subject.options.emplace("check-time-limit", "30s");
-  const auto described = described_by(settings);
-  if (!described || !settle_target(settings, described.value())) return subject;
+  const auto defaults = config.system.description ? defaults_of(*config.system.description, workload) : Request();
+  if (!defaults) return subject;
+  const std::string level = first_of(asked.consistency, defaults.value().consistency)();
   // A description may allow stale reads. The audits do not depend on current ones, and a weaker level would miss a loss.
-  if (const std::string level = settings.text("consistency"); !level.empty() && level != "linearizable") {
+  if (!level.empty() && level != "linearizable") {
     subject.offer.reads_lack = fmt::format("the consistency is {}, which allows stale reads", level);
     subject.options["consistency"] = "linearizable";
-    settings.set("consistency", "linearizable");
   }
-  if (can_check_online(settings)) subject.options["online"] = "true";
+  config.check.consistency.clear();
+  if (can_check_online(config)) subject.options["online"] = "true";
   return subject;
 }
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "adapters/features/suite/planning/enumeration.hpp"
-#include "adapters/options/settings.hpp"
+#include "adapters/options/request.hpp"
 #include "adapters/run/run_config.hpp"
 
 namespace faultline::cli {
@@ -20,9 +20,9 @@ std::map<std::string, std::vector<std::string>> open_parameters(const campaign::
 // Returns nothing if that changes no episode.
 std::optional<Schedule> with_snapshot_action(const runner::RunConfig& config);
 
-// `given` has the user's options for the runs, and `settings` and `config` are those of such a run without faults.
+// `given` has the user's options for the runs, and `asked` and `config` are those of such a run without faults.
 // `workloads` are those that may be used.
-SuiteSubject suite_subject(const campaign::Options& given, Settings settings, runner::RunConfig config,
+SuiteSubject suite_subject(const campaign::Options& given, const Request& asked, runner::RunConfig config,
                            const std::vector<std::string>& workloads);
 
 }  // namespace faultline::cli

@@ -8,7 +8,7 @@
 #include <filesystem>
 
 #include "adapters/cli/check/model_option.hpp"
-#include "adapters/cli/targets/targets.hpp"
+#include "adapters/configure/stages.hpp"
 #include "adapters/features/suite/presets/episode_options.hpp"
 #include "adapters/options/inheritance.hpp"
 #include "adapters/run/model_program/command.hpp"
@@ -26,10 +26,10 @@ std::string plain_name(std::string name) {
 }
 
 // A stored hunt may be resumed or merged in another directory.
-std::string text_for_runs(const Settings& settings, std::string_view name) {
-  const std::string text = settings.concealed_text(name);
+std::string text_for_runs(const Request& asked, std::string_view name) {
+  const std::string text = asked[name].concealed_text();
   if (name == "system" || name == "compose") return std::filesystem::absolute(text).lexically_normal().string();
-  return name == "model-program" ? model::anchored(text, model_directory(settings)) : text;
+  return name == "model-program" ? model::anchored(text, model_directory(asked)) : text;
 }
 
 // Two clients may both hold a lock after a pause, however correct the system is; `fenced-lock` allows for that.
@@ -51,24 +51,24 @@ std::vector<std::string> workloads_of(const runner::RunConfig& config) {
 
 }  // namespace
 
-Result<campaign::Subject> tested_target(const Settings& settings) {
-  if (const auto described = described_by(settings); !described) return described.error();
-  campaign::Subject target{.name = plain_name(name_of_target(settings))};
+Result<campaign::Subject> tested_target(const Request& asked) {
+  if (const auto system = resolve_system(asked); !system) return system.error();
+  campaign::Subject target{.name = plain_name(name_of_target(asked))};
   for (const OptionSpec& option : find_verb("run")->options) {
-    if (option.parents != Parents::run_only && settings.given(option.name))
-      target.options.emplace(option.name, text_for_runs(settings, option.name));
+    if (option.parents != Parents::run_only && asked[option.name].is_given())
+      target.options.emplace(option.name, text_for_runs(asked, option.name));
   }
-  if (!settings.given("system")) target.options["target"] = settings.text("target");
-  for (const auto& [dotted, text] : settings.nemesis_parameters()) target.options["nemesis." + dotted] = text;
-  for (const auto& [name, text] : settings.parameters()) target.options["parameters." + name] = text;
+  if (!asked.system.is_given()) target.options["target"] = asked.target();
+  for (const auto& [dotted, text] : asked.fault_keys) target.options["nemesis." + dotted] = text;
+  for (const auto& [name, text] : asked.parameters) target.options["parameters." + name] = text;
   return target;
 }
 
-campaign::Hunt chosen_runs(const Settings& settings) {
-  campaign::Hunt chosen{.workloads = settings.list("workload")};
+campaign::Hunt chosen_runs(const Request& asked) {
+  campaign::Hunt chosen{.workloads = split(asked.workload(), ',')};
   // TOML has no larger number.
-  if (settings.given("seed")) chosen.seed = settings.number("seed") & INT64_MAX;
-  if (settings.given("regressions")) chosen.regressions = settings.text("regressions");
+  if (asked.seed.is_given()) chosen.seed = asked.seed() & INT64_MAX;
+  if (asked.regressions.is_given()) chosen.regressions = asked.regressions();
   return chosen;
 }
 

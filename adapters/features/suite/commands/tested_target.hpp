@@ -5,15 +5,15 @@
 #include <vector>
 
 #include "adapters/features/campaign/ledger/matrix.hpp"
-#include "adapters/options/settings.hpp"
+#include "adapters/options/request.hpp"
 #include "adapters/run/run_config.hpp"
 
 namespace faultline::cli {
 
 // The target that the command line of `hunt` or `suite` names, with the options and keys that are meant for its runs.
-Result<campaign::Subject> tested_target(const Settings& settings);
+Result<campaign::Subject> tested_target(const Request& asked);
 // The seed, workloads and regression tests that such a command line chooses for its first target.
-campaign::Hunt chosen_runs(const Settings& settings);
+campaign::Hunt chosen_runs(const Request& asked);
 
 // The run whose configuration tells what the system offers. REQUIRES: matrix.hunt.
 campaign::RunSpec run_without_faults(const campaign::Matrix& matrix);

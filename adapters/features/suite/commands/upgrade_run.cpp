@@ -1,6 +1,6 @@
 #include "upgrade_run.hpp"
 
-#include "adapters/cli/run/configure.hpp"
+#include "adapters/configure/resolve.hpp"
 #include "suite_offer.hpp"
 
 namespace faultline::cli {
@@ -23,18 +23,17 @@ Schedule upgrade_schedule(const campaign::SuiteOffer& offer) {
 
 }  // namespace
 
-std::optional<Schedule> plan_upgrade_run(Settings& settings, Console& console) {
-  if (!settings.is_described() || settings.given("preset")) return std::nullopt;
-  if (settings.given("upgrade-to") && !settings.given("nemesis")) settings.set("nemesis", "upgrade");
-  if (settings.text("nemesis") != "upgrade" || !settings.nemesis_parameters().empty()) return std::nullopt;
-  Settings trial = settings;
-  trial.set("seed", "0");
-  const auto config = configure_run(trial, nullptr, console);
-  if (!config) return std::nullopt;  // The run reports it.
+UpgradeRun plan_upgrade_run(Request asked, Console& console) {
+  if (!asked.is_described() || asked.preset.is_given() || asked.schedule.is_given()) return {asked};
+  if (asked.upgrade_to.is_given() && !asked.nemesis.is_given()) asked.nemesis.set("upgrade");
+  if (asked.nemesis.text() != "upgrade" || !asked.fault_keys.empty()) return {asked};
+  const Request trial = asked.including({asked.seed.with(0)});
+  const auto config = resolve(trial, console);
+  if (!config) return {asked};  // The run reports it.
   const systems::Description& system = *config.value().system.description;
   std::vector<std::string> workloads{std::string(config.value().workload.name)};
   for (const WorkloadInfo& workload : system.workloads) {
-    if (!settings.given("workload") && system.knows_its_workloads) workloads.emplace_back(workload.name);
+    if (!asked.workload.is_given() && system.knows_its_workloads) workloads.emplace_back(workload.name);
   }
   const SuiteSubject subject =
       suite_subject({{"nodes", std::to_string(config.value().system.nodes)}}, trial, config.value(), workloads);
@@ -43,14 +42,14 @@ std::optional<Schedule> plan_upgrade_run(Settings& settings, Console& console) {
     console.note(
         "these upgrades come at random times, and may meet no snapshot; for a Raft, use `faultline suite --test "
         "upgrade`");
-    return std::nullopt;
+    return {asked};
   }
   console.note("this run plays the test of an upgrade, and lasts until that has ended");
-  for (const char* name : option_names("workload", "consistency", "online")) {
-    if (subject.options.contains(name)) settings.set(name, subject.options.at(name));
+  for (const char* name : {"workload", "consistency", "online"}) {
+    if (subject.options.contains(name)) asked[name].set(subject.options.at(name));
   }
-  if (settings.duration("time-limit") < std::chrono::minutes(15)) settings.set("time-limit", "15m");
-  return schedule;
+  if (asked.time_limit() < std::chrono::minutes(15)) asked.time_limit.set("15m");
+  return {asked, schedule};
 }
 
 }  // namespace faultline::cli

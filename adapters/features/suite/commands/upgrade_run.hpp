@@ -5,7 +5,10 @@
 
 namespace faultline::cli {
 
-// Returns their schedule, and fits the settings to it. Returns nothing if the run has other faults, or timed upgrades.
-std::optional<Schedule> plan_upgrade_run(Settings& settings, Console& console);
+struct UpgradeRun {
+  Request request;
+  std::optional<Schedule> schedule = {};  // of those tests; nothing if the run has other faults, or timed upgrades
+};
+UpgradeRun plan_upgrade_run(Request asked, Console& console);
 
 }  // namespace faultline::cli

@@ -14,7 +14,7 @@
 #include "adapters/features/suite/planning/suite_results.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "history/base/parse_number.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "run_facts.hpp"
 
 namespace faultline::campaign {

@@ -5,8 +5,8 @@
 
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
-#include "history/raft/raft_rules.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/raft/raft_rules.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "hunt_engine.hpp"
 #include "reports/finding_title.hpp"
 #include "reports/outcome.hpp"

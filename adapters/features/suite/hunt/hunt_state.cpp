@@ -8,7 +8,7 @@
 #include "adapters/features/suite/planning/stored_cases.hpp"
 #include "adapters/features/suite/planning/suite_results.hpp"
 #include "adapters/platform/spelling.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "reports/campaign/campaign_words.hpp"
 
 namespace faultline::campaign {

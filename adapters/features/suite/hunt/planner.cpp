@@ -7,7 +7,7 @@
 #include "adapters/features/campaign/ledger/run_options.hpp"
 #include "adapters/features/suite/planning/order/nights.hpp"
 #include "history/base/phrases.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 
 namespace faultline::campaign {
 

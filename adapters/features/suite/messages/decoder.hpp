@@ -9,7 +9,7 @@
 #include <filesystem>
 #include <memory>
 
-#include "history/raft/raft_message.hpp"
+#include "history/notes/raft/raft_message.hpp"
 
 namespace faultline::wire {
 

@@ -10,8 +10,8 @@
 #include "adapters/platform/spelling.hpp"
 #include "history/base/phrases.hpp"
 #include "history/client_names.hpp"
-#include "history/fault_record.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/fault_record.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "reader.hpp"
 
 namespace faultline::wire {

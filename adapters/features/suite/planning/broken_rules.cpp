@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "history/raft/raft_rules.hpp"
+#include "history/notes/raft/raft_rules.hpp"
 
 namespace faultline::campaign {
 namespace {

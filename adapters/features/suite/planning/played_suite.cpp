@@ -9,7 +9,7 @@
 #include "adapters/features/suite/planning/compare/failed_cases.hpp"
 #include "adapters/features/suite/planning/compare/lost_results.hpp"
 #include "adapters/features/suite/planning/compare/rechecks.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "reports/causes/broken_rules.hpp"
 #include "reports/raft_situation_lines.hpp"
 #include "stored_cases.hpp"

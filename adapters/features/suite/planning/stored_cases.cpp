@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "history/raft/raft_rules.hpp"
-#include "history/raft/rule_notes.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/raft/raft_rules.hpp"
+#include "history/notes/raft/rule_notes.hpp"
+#include "history/notes/stored_fields.hpp"
 
 namespace faultline::campaign {
 

@@ -8,7 +8,7 @@
 #include <memory>
 
 #include "adapters/features/campaign/ledger/matrix.hpp"
-#include "history/raft/violation.hpp"
+#include "history/notes/raft/violation.hpp"
 #include "nemesis/suite/scripts/catalogue.hpp"
 #include "reports/suite/drop_reason.hpp"
 

@@ -9,7 +9,7 @@
 #include "adapters/features/suite/planning/compare/lost_results.hpp"
 #include "adapters/features/suite/planning/compare/rechecks.hpp"
 #include "blame.hpp"
-#include "history/raft/raft_rules.hpp"
+#include "history/notes/raft/raft_rules.hpp"
 
 namespace faultline::campaign {
 namespace {

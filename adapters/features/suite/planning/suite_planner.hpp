@@ -9,7 +9,7 @@
 #include <faultline/schedule.hpp>
 
 #include "adapters/features/campaign/ledger/tally.hpp"
-#include "history/raft/rule_notes.hpp"
+#include "history/notes/raft/rule_notes.hpp"
 #include "nemesis/episode_records.hpp"
 #include "order/turns.hpp"
 #include "problems.hpp"

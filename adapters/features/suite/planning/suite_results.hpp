@@ -1,7 +1,7 @@
 // Sums the cases of a suite up by test. Pure.
 #pragma once
 
-#include "history/raft/rule_notes.hpp"
+#include "history/notes/raft/rule_notes.hpp"
 #include "reports/suite/suite_report.hpp"
 #include "suite_cases.hpp"
 

@@ -40,7 +40,7 @@ std::string lack_in(const systems::Description& system, Situation situation, boo
 bool applies(const RunConfig& config, Situation situation) {
   using enum Situation;
   if (situation == corruption) return config.faults.has("corruption");
-  if (situation == rollover) return recipe_space_of(config).contains("preload");
+  if (situation == rollover) return config.faults.recipe_space.contains("preload");
   return !config.system.description || !config.system.description->node.is_leaderless ||
          !is_any_of(situation, {new_leader, replaced_entries, deposed_while_paused, return_by_log, return_by_snapshot,
                                 vote, abandoned_member_change, transfer_with_absentee});
@@ -48,7 +48,7 @@ bool applies(const RunConfig& config, Situation situation) {
 
 std::string lack_for(const RunConfig& config, Situation situation) {
   using enum Situation;
-  const RecipeSpace& space = recipe_space_of(config);
+  const RecipeSpace& space = config.faults.recipe_space;
   if (config.system.nodes == 1 && !is_any_of(situation, {own_snapshot, write, start, cluster_restart, failed_call}))
     return composed::lack_of_peers;
   const bool sees_file_calls = space.contains("call") || composed::has_word(space, "strike", "error");
@@ -65,7 +65,7 @@ std::string lack_for(const RunConfig& config, Situation situation) {
 composed::Experience experience_of(const RunConfig& config, const History& history) {
   // An episode that fails also costs a new cluster. Its words become rarer, so that a shallow bug does not hide others.
   constexpr int elections_for_a_failure = 40;
-  composed::Experience experience{.space = recipe_space_of(config), .unseen_writes = config.faults.unseen_writes};
+  composed::Experience experience{.space = config.faults.recipe_space, .unseen_writes = config.faults.unseen_writes};
   for (const composed::EpisodeRecord& record : composed::episode_records(history)) {
     const Instant healed = history.time(last_fault_note(history));
     const bool has_failed = record.ended == no_time && healed < Instant(config.time_limit);

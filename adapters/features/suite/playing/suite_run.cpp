@@ -41,7 +41,7 @@ void SuiteRun::add_parts(LiveRun& run, RunParts& parts) const {
 }
 
 Result<void> SuiteRun::write_files(const LiveRun& run, const History& history, const RunInfo& info) const {
-  if (!writes_landmarks) return {};
+  if (!run.config.check.writes_landmarks) return {};
   return write_file(run.directory.file("landmarks.json"), to_json(landmarks_of(run, history, info)) + "\n");
 }
 

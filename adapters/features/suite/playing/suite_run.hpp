@@ -3,7 +3,6 @@
 #pragma once
 
 #include "adapters/run/extension.hpp"
-#include "nemesis/recipe.hpp"
 
 namespace faultline::runner {
 
@@ -14,12 +13,6 @@ struct SuiteRun final : RunExtension {
   [[nodiscard]] Result<void> write_files(const LiveRun& run, const History& history,
                                          const RunInfo& info) const override;
   void add_fault_goals(const RunConfig& config, const History& history, std::vector<TestGoal>& goals) const override;
-
-  bool writes_landmarks = false;
-  RecipeSpace recipe_space;  // of a preset, for landmarks.json: the words that its composed episodes could have had
 };
-
-// REQUIRES: the run has that extension.
-inline const RecipeSpace& recipe_space_of(const RunConfig& config) { return config.find<SuiteRun>()->recipe_space; }
 
 }  // namespace faultline::runner

@@ -151,4 +151,4 @@ class Skew(WithServer):
 
     def test_an_episode_that_an_aim_would_replace_is_refused(self):
         self.expect('''faultline run --preset hunt --nemesis kill,pause --episode disruption=kill --aim '{"on":{"role":"leader"}}' ''', 64,
-                    '--aim cannot be used with --episode')
+                    '--episode requires --preset and a run that plays episodes, so neither --aim')

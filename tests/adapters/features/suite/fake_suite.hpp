@@ -8,7 +8,7 @@
 #include "adapters/features/suite/planning/enumeration.hpp"
 #include "adapters/features/suite/planning/suite_planner.hpp"
 #include "adapters/features/suite/planning/suite_results.hpp"
-#include "history/raft/raft_rules.hpp"
+#include "history/notes/raft/raft_rules.hpp"
 
 namespace faultline::campaign::fakes {
 

@@ -12,7 +12,7 @@
 #include "adapters/features/suite/planning/suite_results.hpp"
 #include "fake_suite.hpp"
 #include "history/base/phrases.hpp"
-#include "history/raft/raft_rules.hpp"
+#include "history/notes/raft/raft_rules.hpp"
 #include "reports/campaign/screen.hpp"
 
 namespace faultline::campaign {

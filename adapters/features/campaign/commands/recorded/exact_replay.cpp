@@ -38,10 +38,10 @@ Result<void> use_recorded_kernel(const std::filesystem::path& recorded, Console&
   return deterministic::use_kernel_of(recorded, recorded_versions(recorded), console);
 }
 
-int replay_exactly(Settings settings, const std::filesystem::path& recorded, Console& console) {
+int replay_exactly(Request asked, const std::filesystem::path& recorded, Console& console) {
   const Value before = recorded_versions(recorded);
   if (auto found = deterministic::use_kernel_of(recorded, before, console); !found) return fail(found.error(), console);
-  if (!settings.given("replace-after")) settings.set("replace-after", "0s");  // it was recorded without the option
+  if (!asked.replace_after.is_given()) asked.replace_after.set("0s");  // it was recorded without the option
   // `recorded` may be the link `latest`, which the replay moves.
   std::error_code ignored;
   const auto original = std::filesystem::canonical(recorded, ignored);
@@ -57,7 +57,7 @@ int replay_exactly(Settings settings, const std::filesystem::path& recorded, Con
     return fmt::format("the run repeats with its hash {}, but these files were cut, changed or removed in {}: {}", hash,
                        original.string(), join(changed, ", "));
   };
-  const int code = run_and_tell(std::move(settings), console, compare);
+  const int code = run_and_print(std::move(asked), console, nullptr, compare);
   return is_same || code == interrupted_exit ? code : harness_exit;
 }
 

@@ -9,9 +9,8 @@
 #include <utility>
 
 #include "adapters/cli/check/judge.hpp"
-#include "adapters/cli/targets/targets.hpp"
+#include "adapters/configure/stages.hpp"
 #include "adapters/features/campaign/commands/reproduce/confirm.hpp"
-#include "adapters/features/campaign/commands/reproduce/conversion.hpp"
 #include "adapters/features/campaign/commands/reproduce/tested_system.hpp"
 #include "adapters/features/campaign/feature.hpp"
 #include "adapters/features/campaign/triage/replay.hpp"
@@ -32,28 +31,28 @@ using sim::SimRun;
 using triage::Reproducer;
 
 Result<Schedule> schedule_in(const RunDirectory& directory) {
-  return runner::read_schedule(directory.file("schedule.json"), {});
+  return runner::read_schedule(directory.file("schedule.json"));
 }
 
 // --- simulated -------------------------------------------------------------------------------------------------------------------------
 
 // The live run's options and schedule for the simulator. What a live run does not decide (delays, latencies) is drawn from its seed.
-Result<SimRun> simulated(const Settings& live, Schedule schedule) {
-  if (live.given("endpoints") || !target_row(live).facts.is_simulated)
+Result<SimRun> simulated(const Request& live, Schedule schedule) {
+  if (live.endpoints.is_given() || !target_row(live).facts.is_simulated)
     return Error::bad_input("only runs of raftd can be repeated in the simulator", "this run tested another system");
   if (!schedule.episodes.empty()) return Error::bad_input("composed episodes cannot be simulated", "remove --in");
-  SimRun run{.seed = live.number("seed")};
-  run.nodes = live.number("nodes");
-  run.workload = live.text("workload");
-  run.concurrency = live.number("concurrency");
-  run.keys = live.number("keys");
-  run.rate = live.rate("rate");
-  run.duration = live.duration("time-limit");
-  run.operation_timeout = live.duration("operation-timeout");
+  SimRun run{.seed = live.seed()};
+  run.nodes = live.nodes();
+  run.workload = live.workload();
+  run.concurrency = live.concurrency();
+  run.keys = live.keys();
+  run.rate = live.rate();
+  run.duration = live.time_limit();
+  run.operation_timeout = live.operation_timeout();
   run.own["election_timeout"] = std::chrono::milliseconds(1000);  // as live clusters have them
   run.own["heartbeat"] = std::chrono::milliseconds(100);
   run.own["fsync"] = true;
-  const std::string reads = live.text("reads");
+  const std::string reads = live.reads();
   run.own["serializable"] = reads == "serializable";
   run.own["reads"] = reads.empty() || run.own.at("serializable").flag() ? "index" : reads;
   const bool grows = std::any_of(schedule.decisions.begin(), schedule.decisions.end(),
@@ -83,7 +82,7 @@ Result<void> all_exist(const Schedule& schedule, std::string_view world,
 
 // --- live ------------------------------------------------------------------------------------------------------------------------------
 
-Result<Settings> live_settings(const SimRun& run) {
+Result<Request> live_settings(const SimRun& run) {
   if (&target_of(run) != simulated_target("").value())
     return Error::bad_input(run.target + " only runs in the simulator", "remove --in");
   std::vector<std::string> words;
@@ -100,13 +99,13 @@ Result<Settings> live_settings(const SimRun& run) {
   add("operation-timeout", fmt::format("{}ms", run.operation_timeout->count() / 1'000'000));
   add("reads", run.own.at("serializable").flag() ? "serializable" : run.own.at("reads").word());
   add("seed", std::to_string(run.seed));
-  return Settings::parse(*find_verb("run"), words);
+  return Request::parse(*find_verb("run"), words);
 }
 
 // Replays live, up to --tries times, until the finding recurs. Every try that fails is printed, and the worst decides.
 // The tries are counted in the reproducer's rate.
-int replay_live(Reproducer& reproducer, const Settings& asked, Console& console) {
-  triage::Replay replay(reproducer, asked.given("tries") ? asked.number("tries") : 1);
+int replay_live(Reproducer& reproducer, const Request& asked, Console& console) {
+  triage::Replay replay(reproducer, asked.tries.is_given() ? asked.tries() : 1);
   std::string failed_try;  // the verdict.json of the last try that had only other findings
   const auto judge = [&](const triage::ReportOutcome& report, const ReportInput& input) -> std::optional<std::string> {
     if (input.ending != Ending::judged) return "";
@@ -124,8 +123,8 @@ int replay_live(Reproducer& reproducer, const Settings& asked, Console& console)
 
   int code = 0;
   replay.run([&](const Reproducer& next, const triage::ReportOutcome& report) {
-    code = run_schedule(to_settings(next.run.fitted_to(next.episode)), next.schedule(), console,
-                        std::bind_front(judge, report));
+    const Schedule schedule = next.schedule();
+    code = run_and_print(next.request(), console, &schedule, std::bind_front(judge, report));
   });
   reproducer.rate = replay.rate();
   if (failed_try.empty() || code == interrupted_exit) return code;
@@ -134,9 +133,9 @@ int replay_live(Reproducer& reproducer, const Settings& asked, Console& console)
   return invalid_exit;
 }
 
-int replay_recorded_live(Settings recorded, const std::filesystem::path& source, const Settings& asked,
+int replay_recorded_live(Request recorded, const std::filesystem::path& source, const Request& asked,
                          Console& console) {
-  if (recorded.flag("deterministic")) {
+  if (recorded.deterministic()) {
     if (auto chosen = choose_tested_system(recorded, source, asked, console); !chosen)
       return fail(chosen.error(), console);
     return replay_exactly(std::move(recorded), source, console);
@@ -144,25 +143,25 @@ int replay_recorded_live(Settings recorded, const std::filesystem::path& source,
   // The argument may be the link `latest`, which the replay moves.
   std::error_code ignored;
   const std::filesystem::path directory = std::filesystem::canonical(source, ignored);
-  auto read = triage::read_reproducer(directory, asked.text("finding"), read_run_options);
+  auto read = triage::read_reproducer(directory, asked.finding());
   const auto has_changed = read ? choose_tested_system(read.value().run, source, asked, console) : read.error();
   if (!has_changed) return fail(has_changed.error(), console);
   for (const Finding& finding : read.value().findings)
     console.note("looking for: " + harmless_line(finding_name(finding)));
   const int code = replay_live(read.value(), asked, console);
-  if (!has_changed.value() && !read.value().findings.empty()) store_rate(directory, read.value(), read_run_options);
+  if (!has_changed.value() && !read.value().findings.empty()) store_rate(directory, read.value());
   return code;
 }
 
 // Refuses the options that would be ignored.
-Result<void> check_replay_options(const Settings& settings, bool is_simulated) {
+Result<void> check_replay_options(const Request& request, bool is_simulated) {
   std::vector<std::string> modes;
-  for (const char* name : option_names("confirm", "bisect", "save", "in")) {
-    if (settings.asks_for(name)) modes.push_back(fmt::format("--{}", name));
+  for (const Option& mode : OptionList{request.confirm, request.bisect, request.save, request.in}) {
+    if (mode.is_asked_for()) modes.push_back(fmt::format("--{}", mode.name()));
   }
   if (modes.size() > 1) return Error::bad_input(modes[0] + " cannot be used with " + modes[1], "remove one of them");
-  const bool follows_finding = !modes.empty() && !settings.given("in");
-  if (is_simulated && (follows_finding || settings.given("finding") || !settings.deferred_keys().empty()))
+  const bool follows_finding = !modes.empty() && !request.in.is_given();
+  if (is_simulated && (follows_finding || request.finding.is_given() || !request.deferred_keys.empty()))
     return Error::bad_input("--confirm, --bisect, --save, --finding and --set apply only to live runs",
                             "a simulated run repeats exactly, and `faultline shrink --save` keeps it as a test");
   return {};
@@ -170,19 +169,19 @@ Result<void> check_replay_options(const Settings& settings, bool is_simulated) {
 
 }  // namespace
 
-int replay_command(const Settings& settings, Console& console) {
-  const std::string& source = settings.arguments()[0];
+int replay_command(const Request& request, Console& console) {
+  const std::string& source = request.arguments[0];
   std::error_code ignored;
-  const bool is_in_simulator = settings.text("in") == "sim" || source.ends_with(".json") ||
+  const bool is_in_simulator = request.in() == "sim" || source.ends_with(".json") ||
                                std::filesystem::exists(source + "/simulation.json", ignored);
-  if (auto fitting = check_replay_options(settings, is_in_simulator); !fitting) return fail(fitting.error(), console);
-  if (settings.given("save")) return save_finding(settings, console);
-  if (settings.flag("confirm") || settings.flag("bisect") || (names_saved_findings(source) && !is_in_simulator))
-    return confirm_findings(settings, console);
+  if (auto fitting = check_replay_options(request, is_in_simulator); !fitting) return fail(fitting.error(), console);
+  if (request.save.is_given()) return save_finding(request, console);
+  if (request.confirm() || request.bisect() || (names_saved_findings(source) && !is_in_simulator))
+    return confirm_findings(request, console);
   auto opened = open_recorded(source);
   if (!opened) return fail(opened.error(), console);
   Recorded& recorded = opened.value();
-  const std::string world = settings.text("in").empty() ? (recorded.scenario ? "sim" : "live") : settings.text("in");
+  const std::string world = request.in().empty() ? (recorded.scenario ? "sim" : "live") : request.in();
   if (recorded.scenario && world == "sim")
     return simulate(recorded.scenario->run, *recorded.scenario, source, "", console);
   if (recorded.scenario) {
@@ -192,13 +191,12 @@ int replay_command(const Settings& settings, Console& console) {
     if (!schedule) return fail(schedule.error(), console);
     auto live = live_settings(drawn.value());
     if (!live) return fail(live.error(), console);
-    Reproducer reproducer{.run = to_recorded(std::move(live).value()),
-                          .episode = aimed_at_roles(std::move(schedule).value())};
-    if (auto chosen = choose_tested_system(reproducer.run, source, settings, console); !chosen)
+    Reproducer reproducer{.run = std::move(live).value(), .episode = aimed_at_roles(std::move(schedule).value())};
+    if (auto chosen = choose_tested_system(reproducer.run, source, request, console); !chosen)
       return fail(chosen.error(), console);
-    return replay_live(reproducer, settings, console);
+    return replay_live(reproducer, request, console);
   }
-  if (world == "live") return replay_recorded_live(std::move(*recorded.live), source, settings, console);
+  if (world == "live") return replay_recorded_live(std::move(*recorded.live), source, request, console);
   auto schedule = schedule_in(*recorded.directory);
   if (!schedule) return fail(schedule.error(), console);
   // Runs of earlier versions tell the node that led.

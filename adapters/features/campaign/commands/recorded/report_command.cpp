@@ -1,7 +1,6 @@
 // faultline report: judges a run directory again and writes all its pages anew.
 #include "adapters/cli/check/judge.hpp"
-#include "adapters/cli/run/configure.hpp"
-#include "adapters/features/campaign/commands/reproduce/conversion.hpp"
+#include "adapters/configure/resolve.hpp"
 #include "adapters/features/campaign/feature.hpp"
 #include "adapters/features/campaign/triage/finding_file.hpp"
 #include "adapters/features/simulator/commands/repeat.hpp"
@@ -21,9 +20,9 @@ std::filesystem::path without_link(std::filesystem::path run) {
   return is_no_link ? run : run.parent_path() / target;
 }
 
-Result<runner::FinishedRun> conclude_again(const RunDirectory& directory, const Settings& of_run, Console& console) {
+Result<runner::FinishedRun> conclude_again(const RunDirectory& directory, const Request& of_run, Console& console) {
   // The pages of a bundle stay about its finding.
-  const auto saved = triage::read_finding_file(directory.file(triage::finding_file), read_run_options);
+  const auto saved = triage::read_finding_file(directory.file(triage::finding_file));
   runner::Presentation presentation;
   if (saved) presentation = {.focus = saved.value().findings.front().cause, .trials = saved.value().trials()};
   return runner::conclude_recorded(recorded_config(of_run), directory, console, {}, presentation);
@@ -35,28 +34,28 @@ Result<void> renew_reports(const std::filesystem::path& run) {
   const auto directory = RunDirectory::open(run);
   if (!directory) return directory.error();
   if (is_simulated(directory.value())) return {};
-  const auto of_run = Settings::from_file(*find_verb("run"), directory.value().file("run.toml").string());
+  const auto of_run = Request::from_file(directory.value().file("run.toml").string());
   if (!of_run) return of_run.error();
-  Console quiet(Settings::parse(*find_verb("suite"), {"--quiet"}).value());
+  Console quiet(Request::parse(*find_verb("suite"), {"--quiet"}).value());
   const auto finished = conclude_again(directory.value(), of_run.value(), quiet);
   return finished ? Result<void>() : finished.error();
 }
 
-int report_command(const Settings& settings, Console& console) {
-  auto directory = RunDirectory::open(without_link(settings.arguments()[0]));
+int report_command(const Request& asked, Console& console) {
+  auto directory = RunDirectory::open(without_link(asked.arguments[0]));
   if (!directory) return fail(directory.error(), console);
   if (is_simulated(directory.value())) return report_simulation(directory.value(), console);
-  auto run_settings = Settings::from_file(*find_verb("run"), directory.value().file("run.toml").string());
-  if (!run_settings) return fail(run_settings.error(), console);
-  for (const char* name : option_names("check-time-limit", "memory-limit", "threads")) {
-    if (settings.given(name)) run_settings.value().set(name, settings.text(name));
+  auto stored = Request::from_file(directory.value().file("run.toml").string());
+  if (!stored) return fail(stored.error(), console);
+  for (const Option& limit : OptionList{asked.check_time_limit, asked.memory_limit, asked.threads}) {
+    if (limit.is_given()) stored.value()[limit.name()].set(limit.text());
   }
-  const auto run = conclude_again(directory.value(), run_settings.value(), console);
+  const auto run = conclude_again(directory.value(), stored.value(), console);
   if (!run) return fail(run.error(), console);
   const std::vector<std::string>& steps = run.value().report.story;
   if (!console.json() && !steps.empty()) console.result(join(steps, "\n") + "\n");
   print_result(run.value().report, console);
-  if (run_settings.value().flag("open")) open_in_browser(directory.value().file("report.html"), console);
+  if (stored.value().open()) open_in_browser(directory.value().file("report.html"), console);
   return exit_code(run.value().outcome);
 }
 

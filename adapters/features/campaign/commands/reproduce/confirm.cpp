@@ -13,7 +13,6 @@
 #include "adapters/features/guest/kernel.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/spelling.hpp"
-#include "conversion.hpp"
 #include "reports/outcome.hpp"
 #include "reports/words.hpp"
 #include "tested_system.hpp"
@@ -36,31 +35,30 @@ struct TestedFinding {
   bool has_changed = false;  // its system or its options
 };
 
-Result<Confirmation> replay_finding(TestedFinding tested, const Settings& asked, Console& console) {
+Result<Confirmation> replay_finding(TestedFinding tested, const Request& asked, Console& console) {
   Reproducer& reproducer = tested.reproducer;
-  if (auto built = reproducer.run.is_deterministic ? deterministic::build_kernel_once(console) : Result<void>(); !built)
+  if (auto built = reproducer.run.deterministic() ? deterministic::build_kernel_once(console) : Result<void>(); !built)
     return built.error();
   // A file in the user's repository is never rewritten.
   std::error_code ignored;
-  const bool stores_rate = !tested.has_changed && !asked.flag("bisect") && fs::is_directory(tested.source, ignored);
+  const bool stores_rate = !tested.has_changed && !asked.bisect() && fs::is_directory(tested.source, ignored);
   auto result = triage::confirm({.reproducer = reproducer,
-                                 .tries = asked.given("tries") ? std::optional(asked.number("tries")) : std::nullopt,
-                                 .measures_rate = stores_rate && !asked.given("tries"),
-                                 .at_once = trials_at_once(to_settings(reproducer.run), asked),
-                                 .out = asked.text("out"),
-                                 .read_options = read_run_options},
+                                 .tries = asked.tries.is_given() ? std::optional(asked.tries()) : std::nullopt,
+                                 .measures_rate = stores_rate && !asked.tries.is_given(),
+                                 .at_once = trials_at_once(reproducer.run, asked, console),
+                                 .out = asked.out()},
                                 console);
   if (!result || result.value().recurred == 0 || !stores_rate) return result;
   reproducer.rate = result.value().after;
-  store_rate(tested.source, reproducer, read_run_options);
+  store_rate(tested.source, reproducer);
   return result;
 }
 
-OutcomeFlags flags_of(const Confirmation& result, const Settings& asked) {
+OutcomeFlags flags_of(const Confirmation& result, const Request& asked) {
   // For a regression test, --tries is the user's choice of how much evidence is enough.
-  const bool has_own_bar = asked.given("tries") && !asked.flag("confirm");
+  const bool has_own_bar = asked.tries.is_given() && !asked.confirm();
   const bool is_enough = has_own_bar ? result.has_passed(result.wanted) : result.is_gone();
-  return {.has_finding = result.recurred > 0 || (result.has_new_finding() && !asked.flag("bisect")),
+  return {.has_finding = result.recurred > 0 || (result.has_new_finding() && !asked.bisect()),
           .has_harness_error = result.is_broken(),
           .is_undecided = !is_enough};
 }
@@ -118,16 +116,16 @@ Json confirmation_json(const TestedFinding& tested, const Confirmation& result) 
   return object;
 }
 
-Result<Reproducer> read_failed(const fs::path& source, const Settings& settings) {
-  auto read = triage::read_reproducer(source, settings.text("finding"), read_run_options);
+Result<Reproducer> read_failed(const fs::path& source, const Request& request) {
+  auto read = triage::read_reproducer(source, request.finding());
   if (read && read.value().findings.empty())
     return Error::bad_input(source.string() + ": this run has no finding", "name a bundle, or a run that was invalid");
   return read;
 }
 
 // All files are read before anything runs.
-Result<std::vector<TestedFinding>> plan_confirmations(const Settings& settings, Console& console) {
-  std::vector<fs::path> sources{settings.arguments()[0]};
+Result<std::vector<TestedFinding>> plan_confirmations(const Request& request, Console& console) {
+  std::vector<fs::path> sources{request.arguments[0]};
   if (std::error_code ignored; names_saved_findings(sources[0]) && fs::is_directory(sources[0], ignored))
     sources = finding_files_in(sources[0]);
   // The argument may be the link `latest`, which a run that is kept moves.
@@ -135,11 +133,11 @@ Result<std::vector<TestedFinding>> plan_confirmations(const Settings& settings, 
     sources[0] = fs::weakly_canonical(sources[0], ignored);
   std::vector<TestedFinding> confirmations;
   for (const fs::path& source : sources) {
-    auto read = read_failed(source, settings);
-    const auto has_changed = read ? choose_tested_system(read.value().run, source, settings, console) : read.error();
+    auto read = read_failed(source, request);
+    const auto has_changed = read ? choose_tested_system(read.value().run, source, request, console) : read.error();
     if (!has_changed) return has_changed.error();
     confirmations.push_back({source, std::move(read).value(), has_changed.value()});
-    if (settings.flag("bisect") && confirmations.back().reproducer.rate.recurred == 0)
+    if (request.bisect() && confirmations.back().reproducer.rate.recurred == 0)
       return Error::bad_input(source.string() + ": this finding never recurred, so no commit could be shown to be good",
                               "replay the bad commit with --tries 20 to measure its rate");
   }
@@ -165,20 +163,20 @@ bool names_saved_findings(const fs::path& source) {
   return !fs::exists(source / "run.toml", ignored) && !finding_files_in(source).empty();
 }
 
-int confirm_findings(const Settings& settings, Console& console) {
-  const bool bisects = settings.flag("bisect");
+int confirm_findings(const Request& request, Console& console) {
+  const bool bisects = request.bisect();
   const auto give_up = [&](const Error& error) {
     const int code = fail(error, console);
     return bisects ? bisect_abort : code;
   };
-  auto confirmations = plan_confirmations(settings, console);
+  auto confirmations = plan_confirmations(request, console);
   if (!confirmations) return give_up(confirmations.error());
   OutcomeFlags worst;
   Json results = Json::array();
   for (const TestedFinding& tested : confirmations.value()) {
-    const auto result = replay_finding(tested, settings, console);
+    const auto result = replay_finding(tested, request, console);
     if (!result) return give_up(result.error());
-    const OutcomeFlags flags = flags_of(result.value(), settings);
+    const OutcomeFlags flags = flags_of(result.value(), request);
     worst.has_finding |= flags.has_finding;
     worst.has_harness_error |= flags.has_harness_error;
     worst.is_undecided |= flags.is_undecided;
@@ -194,16 +192,16 @@ int confirm_findings(const Settings& settings, Console& console) {
   return code;
 }
 
-int save_finding(const Settings& settings, Console& console) {
-  const fs::path source = settings.arguments()[0];
-  auto read = read_failed(source, settings);
-  if (const auto chosen = read ? choose_tested_system(read.value().run, source, settings, console) : read.error();
+int save_finding(const Request& request, Console& console) {
+  const fs::path source = request.arguments[0];
+  auto read = read_failed(source, request);
+  if (const auto chosen = read ? choose_tested_system(read.value().run, source, request, console) : read.error();
       !chosen)
     return fail(chosen.error(), console);
   Reproducer& reproducer = read.value();
   reproducer.keep_first_finding();
   reproducer.rate.pending = 0;
-  fs::path file = settings.text("save");
+  fs::path file = request.save();
   std::error_code ignored;
   if (file.extension() != ".toml" && !fs::is_regular_file(file, ignored))
     file /= file_name_of(reproducer.findings.front());

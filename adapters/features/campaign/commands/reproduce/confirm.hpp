@@ -6,10 +6,10 @@
 namespace faultline::cli {
 
 // --confirm, --bisect, and saved findings: replays each finding until it recurs, or as often as its rate requires.
-int confirm_findings(const Settings& settings, Console& console);
+int confirm_findings(const Request& asked, Console& console);
 
 // --save: writes the finding as a regression test.
-int save_finding(const Settings& settings, Console& console);
+int save_finding(const Request& asked, Console& console);
 
 // Whether the argument of `replay` is a saved finding, or a directory of them.
 bool names_saved_findings(const std::filesystem::path& source);

@@ -15,9 +15,9 @@
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/run/schedule_file.hpp"
-#include "conversion.hpp"
 #include "reports/words.hpp"
 #include "strikes.hpp"
+#include "tested_system.hpp"
 
 namespace faultline::cli {
 namespace {
@@ -32,20 +32,19 @@ using triage::size_of;
 const char* unit_of(const Schedule& schedule) { return schedule.episodes.empty() ? "fault" : "episode"; }
 
 Result<void> prepare_deterministic(Reproducer& original, const fs::path& directory, Console& console) {
-  Settings run = to_settings(original.run);
-  if (run.flag("deterministic")) {
+  Request& run = original.run;
+  if (run.deterministic()) {
     // The schedule that a deterministic run was given repeats it exactly. The one that it recorded is another execution.
-    if (run.given("schedule")) {
-      auto given = runner::read_schedule(run.text("schedule"), {});
+    if (run.schedule.is_given()) {
+      auto given = runner::read_schedule(run.schedule());
       if (!given) return given.error();
       original.episode = std::move(given).value();
-      if (!run.given("prepare-for")) run.set("prepare-for", join(runner::packages_of(original.episode), ","));
+      if (!run.prepare_for.is_given()) run.prepare_for.set(runner::packages_of(original.episode));
     }
     // Without the recorded kernel, the failure is searched for on today's.
     if (auto found = use_recorded_kernel(directory, console); !found) console.note(found.error().message);
   }
-  run.set("deterministic", "true");
-  original.run = to_recorded(run);
+  run.deterministic.set(true);
   return deterministic::build_kernel_once(console);
 }
 
@@ -114,7 +113,7 @@ int print_best(const ShrunkFinding& shrunk, std::size_t faults_before, const fs:
 
 // A deterministic run is left as it is, because its replay compares its files.
 Result<void> complete_kept_run(const ShrunkFinding& shrunk, const fs::path& kept) {
-  if (shrunk.best->run.is_deterministic) return {};
+  if (shrunk.best->run.deterministic()) return {};
   if (auto written = write_file(kept / "schedule.json", to_json(to_value(shrunk.injected)) + "\n"); !written)
     return written;
   return write_finding_file(kept / triage::finding_file, *shrunk.best);
@@ -122,28 +121,28 @@ Result<void> complete_kept_run(const ShrunkFinding& shrunk, const fs::path& kept
 
 }  // namespace
 
-int shrink_live(const Settings& settings, Console& console) {
-  const fs::path directory = settings.arguments()[0];
-  const fs::path out = settings.given("out") ? fs::path(settings.text("out")) : directory;
-  if (auto may_write = check_output(out, Output::shrunk_run, settings); !may_write)
+int shrink_live(const Request& asked, Console& console) {
+  const fs::path directory = asked.arguments[0];
+  const fs::path out = asked.out.is_given() ? fs::path(asked.out()) : directory;
+  if (auto may_write = check_output(out, Output::shrunk_run, asked); !may_write)
     return fail(may_write.error(), console);
-  auto read = triage::read_recorded_run(directory, settings.text("finding"), read_run_options);
+  auto read = triage::read_recorded_run(directory, asked.finding());
   if (!read) return fail(read.error(), console);
   Reproducer& original = read.value();
   if (original.findings.empty()) {
     console.result("The run does not fail. Nothing to shrink.\n");
     return 0;
   }
-  if (const Settings run = to_settings(original.run); strikes_deployment(run))
+  if (strikes_deployment(original.run))
     return fail(Error::bad_input("this run struck a running cluster, which shrinking would do again and again",
                                  "run it with fewer faults or --actions"),
                 console);
-  if (auto known = to_settings(original.run).require_secrets(); !known) return fail(known.error(), console);
+  if (auto known = original.run.require_secrets(); !known) return fail(known.error(), console);
   original.keep_first_finding();
   const Finding& finding = original.findings.front();
   // With --out, as in a hunt, a run without faults is still replayed for its rate.
-  if (size_of(original.episode) == 0 && !settings.given("out")) return print_faultless(finding, directory, {}, console);
-  if (settings.flag("deterministic") || original.run.is_deterministic) {
+  if (size_of(original.episode) == 0 && !asked.out.is_given()) return print_faultless(finding, directory, {}, console);
+  if (asked.deterministic() || original.run.deterministic()) {
     if (auto ready = prepare_deterministic(original, directory, console); !ready) return fail(ready.error(), console);
   }
   const auto history = read_history_file((directory / "history.jsonl").string(), {.format = Format::jsonl});
@@ -152,12 +151,11 @@ int shrink_live(const Settings& settings, Console& console) {
   const std::size_t faults = size_of(original.episode);
   console.phase("shrink", fmt::format("{}  {}", harmless_line(finding_name(finding)),
                                       counted(faults, unit_of(original.episode))));
-  const triage::ShrinkBudget budget{
-      .time = settings.given("time-limit") ? settings.duration("time-limit") : std::chrono::minutes(10),
-      .candidates = settings.number("candidates"),
-      .at_once = trials_at_once(to_settings(original.run), settings)};
+  const triage::ShrinkBudget budget{.time = asked.time_limit.is_given() ? asked.time_limit() : std::chrono::minutes(10),
+                                    .candidates = asked.candidates(),
+                                    .at_once = trials_at_once(original.run, asked, console)};
   const FaultTimeline timeline(history.value().history, evident_at(finding));
-  const auto shrunk = triage::LiveShrinker(original, timeline, budget, out, read_run_options, console).run();
+  const auto shrunk = triage::LiveShrinker(original, timeline, budget, out, console).run();
   if (!shrunk) return fail(shrunk.error(), console);
   if (!shrunk.value().best && faults == 0) return print_faultless(finding, directory, shrunk.value(), console);
   if (!shrunk.value().best) return print_not_recurred(shrunk.value(), console);

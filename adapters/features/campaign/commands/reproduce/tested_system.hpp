@@ -9,9 +9,10 @@ namespace faultline::cli {
 
 // Applies the options of `replay` to the recorded ones, and says which copy that is. A bundle's own copy is used only
 // for a plain replay, because a fix is never in it. Returns whether the system or its options have visibly changed.
-Result<bool> choose_tested_system(Settings& run, const std::filesystem::path& source, const Settings& asked,
+Result<bool> choose_tested_system(Request& run, const std::filesystem::path& source, const Request& asked,
                                   Console& console);
-Result<bool> choose_tested_system(triage::RecordedOptions& run, const std::filesystem::path& source,
-                                  const Settings& asked, Console& console);
+
+// How many runs of this system may go side by side: --parallel in `asked`, unless its nodes exist only once.
+std::size_t trials_at_once(const Request& run, const Request& asked, Console& console);
 
 }  // namespace faultline::cli

@@ -90,14 +90,15 @@ Result<runner::FinishedRun> write_pages_about(Finding wanted, const Reproducer& 
                                               const BundleRequest& request, Progress& console) {
   const fs::path& out = request.out;
   const auto directory = runner::RunDirectory::open(copy);
-  const auto options = directory ? request.read_options(copy / "run.toml", {}) : directory.error();
+  const auto options = directory ? read_stored_request(copy / "run.toml") : directory.error();
   if (!options) return options.error();
   std::string repeat = command_on("replay", out);
-  if (!options.value().system.empty()) repeat += " --system " + shell_word(path_from_here(original_description(copy)));
-  if (!options.value().is_deterministic) repeat += " --confirm";
-  runner::RunConfig config = *options.value().config;
-  if (!options.value().system.empty())
-    config.check.shown_model_program = model::located(options.value().model_program, out / "system");
+  if (options.value().system.is_given())
+    repeat += " --system " + shell_word(path_from_here(original_description(copy)));
+  if (!options.value().deterministic()) repeat += " --confirm";
+  runner::RunConfig config = cli::recorded_config(options.value());
+  if (options.value().system.is_given())
+    config.check.shown_model_program = model::located(options.value().model_program(), out / "system");
   const auto write_pages = [&](const std::string& cause) {
     return runner::conclude_recorded(
         config, directory.value(), console, {},
@@ -123,12 +124,12 @@ Result<runner::FinishedRun> write_pages_about(Finding wanted, const Reproducer& 
 // The faults and the rate are those of `source`; the options and the finding are the copy's, which are masked.
 // Returns the faults in words.
 Result<std::string> write_reproducer(const Reproducer& source, const History& history, const Bundler& bundler,
-                                     const fs::path& copy, const ReadOptionsFile& read_options) {
-  auto read = read_recorded_run(copy, "", read_options);
+                                     const fs::path& copy) {
+  auto read = read_recorded_run(copy, "");
   if (!read) return read.error();
   Reproducer& saved = read.value();
   saved.keep_first_finding();
-  if (saved.run.is_deterministic) return saved.faults_text();  // its replay is exact, and compares its files
+  if (saved.run.deterministic()) return saved.faults_text();  // its replay is exact, and compares its files
   cut_at_finding(saved, FaultTimeline(history, evident_at(saved.findings.front())));
   if (auto written = write_file(copy / "schedule.json", to_json(to_value(saved.episode)) + "\n"); !written)
     return written.error();
@@ -165,7 +166,7 @@ Result<Bundle> write_account(const Reproducer& source, const Bundler& bundler, c
   const auto& [outcome, history, report] = run.value();
   if (interrupts() > 0) return Error::environment("bundling was interrupted");
   if (!report.unwritten.empty()) return Error::environment(report.unwritten.front());
-  const auto faults = write_reproducer(source, *history, bundler, copy, request.read_options);
+  const auto faults = write_reproducer(source, *history, bundler, copy);
   if (!faults) return faults.error();
   const Finding& finding = outcome.findings.front();
   const auto steps = runner::numbered_steps(report.account);
@@ -209,8 +210,8 @@ Result<void> put_in_place(const fs::path& copy, const fs::path& out) {
 }  // namespace
 
 Result<Bundle> write_bundle(const BundleRequest& request, Progress& console) {
-  const auto recorded = request.read_options(request.run / "run.toml", {});
-  auto source = recorded ? read_reproducer(request.run, request.finding, request.read_options) : recorded.error();
+  const auto recorded = read_stored_request(request.run / "run.toml");
+  auto source = recorded ? read_reproducer(request.run, request.finding) : recorded.error();
   if (!source) return source.error();
   if (source.value().findings.empty())
     return Error::bad_input(request.run.string() + ": this run has no finding", "name a run that was invalid");

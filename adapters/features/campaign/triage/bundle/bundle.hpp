@@ -13,7 +13,6 @@ struct BundleRequest {
   std::filesystem::path run, out;
   std::string finding;    // as for read_reproducer()
   bool replaces = false;  // a bundle that is at `out`
-  ReadOptionsFile read_options;
 };
 
 // Its texts are masked.

@@ -14,8 +14,8 @@
 #include "adapters/platform/system.hpp"
 #include "adapters/run/model_program/command.hpp"
 #include "adapters/run/run_config.hpp"
-#include "history/raft/rule_notes.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/raft/rule_notes.hpp"
+#include "history/notes/stored_fields.hpp"
 
 namespace faultline::triage {
 namespace {
@@ -79,10 +79,10 @@ std::string with_names_restored(const std::string& source, std::string masked) {
   return masked;
 }
 
-std::set<fs::path> files_of(const systems::Description& system, const RecordedOptions& run) {
+std::set<fs::path> files_of(const systems::Description& system, const cli::Request& run) {
   std::set<fs::path> files = system.own_files;
   files.insert(system.file);
-  for (const fs::path& file : model::files_named(run.model_program, system.file.parent_path())) files.insert(file);
+  for (const fs::path& file : model::files_named(run.model_program(), system.file.parent_path())) files.insert(file);
   return files;
 }
 
@@ -121,11 +121,11 @@ std::string Bundler::masked_json(std::string text) const {
 
 Result<void> Bundler::copy() {
   // The description may have moved since. The run's own record of it is copied in any case.
-  const auto system = !recorded_.description.empty()
-                          ? systems::read_description(recorded_.description, recorded_.parameters)
+  const auto system = recorded_.is_described()
+                          ? systems::read_description(recorded_.description_path(), recorded_.parameters)
                           : Error::bad_input("it has no description");
   if (auto found = find_secrets(system ? &system.value() : nullptr); !found) return found;
-  if (auto copied = system && !recorded_.system.empty() ? copy_system(system.value()) : Result<void>(); !copied)
+  if (auto copied = system && recorded_.system.is_given() ? copy_system(system.value()) : Result<void>(); !copied)
     return copied;
   for (const char* name : {"history.jsonl", "clock.json", "console.log", "verdict.json", "schedule.json",
                            runner::given_schedule_file, systems::record_file}) {
@@ -137,9 +137,7 @@ Result<void> Bundler::copy() {
   for (const fs::path& log : logs_of(run_)) {
     if (auto copied = copy_log(log); !copied) return copied;
   }
-  recorded_.schedule = recorded_.schedule.filename();
-  recorded_.out.clear();
-  return write_file(out_ / "run.toml", recorded_.to_toml());
+  return write_file(out_ / "run.toml", movable_request(recorded_).to_toml(/*with_defaults=*/false));
 }
 
 // A run of an earlier release has not masked these.
@@ -178,8 +176,8 @@ Result<void> Bundler::find_secrets(const systems::Description* system) {
   if (const auto text = read_file(run_ / systems::record_file)) search(text.value(), live::TextKind::configuration);
   for (const fs::path& file : system != nullptr ? files_of(*system, recorded_) : std::set<fs::path>())
     search(text_to_copy(*system, file).value_or(""), live::kind_of_file(file));
-  if (recorded_.password_file.empty()) return {};
-  const auto password = read_file(recorded_.password_file);
+  if (!recorded_.password_file.is_given()) return {};
+  const auto password = read_file(recorded_.password_file());
   if (!password)
     return Error::environment(password.error().message, "bundle needs the password to remove it from the logs");
   everywhere_.add(password.value().substr(0, password.value().find_first_of("\r\n")));
@@ -237,7 +235,7 @@ Result<void> Bundler::copy_system(const systems::Description& system) {
   }
   for (const fs::path& file : mentioned_neighbours(files, sources))
     unlisted_.push_back(file.lexically_relative(system.file.parent_path()).string());
-  recorded_.system = "system" / system.file.filename();
+  recorded_.system.set("system" / system.file.filename());
   if (auto copy = systems::read_description(out_ / "system" / system.file.filename(), recorded_.parameters); !copy)
     damage_ = copy.error();
   return {};

@@ -5,13 +5,13 @@
 #include <faultline/systems/description.hpp>
 
 #include "adapters/live/secrets/secrets.hpp"
-#include "recorded_options.hpp"
+#include "reproducer.hpp"
 
 namespace faultline::triage {
 
 class Bundler {
  public:
-  Bundler(std::filesystem::path run, std::filesystem::path out, RecordedOptions recorded)
+  Bundler(std::filesystem::path run, std::filesystem::path out, cli::Request recorded)
       : run_(std::move(run)), out_(std::move(out)), recorded_(std::move(recorded)) {}
 
   Result<void> copy();
@@ -35,7 +35,7 @@ class Bundler {
   Result<void> copy_system(const systems::Description& system);
 
   const std::filesystem::path run_, out_;
-  RecordedOptions recorded_;
+  cli::Request recorded_;
   // A variable's value that equals a word of the configuration, as PGPASSWORD=postgres does, gives nothing away there.
   live::Secrets in_files_, everywhere_;
   std::vector<std::string> left_out_, unlisted_;

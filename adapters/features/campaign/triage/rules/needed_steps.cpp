@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "nemesis/effects.hpp"
 #include "nemesis/episode_records.hpp"
 #include "nemesis/story.hpp"

@@ -16,7 +16,7 @@
 #include "adapters/live/local/procfs.hpp"
 #include "adapters/platform/system.hpp"
 #include "history/base/phrases.hpp"
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 
 namespace faultline::runner {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "history/bytes/unicode.hpp"
+#include "history/unicode.hpp"
 
 namespace faultline::wire::formats {
 

@@ -6,7 +6,7 @@
 #include <set>
 #include <tuple>
 
-#include "history/stored_fields.hpp"
+#include "history/notes/stored_fields.hpp"
 #include "rechecks.hpp"
 
 namespace faultline::campaign {

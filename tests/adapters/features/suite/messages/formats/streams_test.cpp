@@ -1,5 +1,5 @@
 #include "adapters/features/suite/messages/formats/reader.hpp"
-#include "history/bytes/unicode.hpp"
+#include "history/unicode.hpp"
 #include "reading.hpp"
 
 namespace faultline::wire::captures {

@@ -1,0 +1,61 @@
+// The stage for the workload `mvcc`, which samples from the seed what the user has not given.
+#include "stages.hpp"
+
+namespace faultline::cli {
+namespace {
+
+// Each fault that any machine can inject is included with even odds.
+std::string sample_faults(const MvccSettings& sampled, bool is_one_node, const Rng& rng) {
+  const std::pair<const char*, bool> faults[] = {{"partition", !is_one_node},
+                                                 {"kill", true},
+                                                 {"pause", true},
+                                                 {"compact", sampled.compact_at_deletes},
+                                                 {"defragment", true},
+                                                 {"transfer", !is_one_node}};
+  std::vector<std::string> names;
+  for (const auto& [name, is_possible] : faults) {
+    if (is_possible && rng.fork(name).chance(0.5)) names.emplace_back(name);
+  }
+  return names.empty() ? "kill" : join(names, ",");
+}
+
+Request sample_defaults(const RunBasis& run, const MvccSettings& sampled) {
+  const Request& asked = run.asked;
+  const Rng rng = Rng(asked.seed()).fork("mvcc options");
+  const auto sample = [&rng](Option& option, const std::vector<const char*>& words) {
+    option.set(rng.fork(option.name()).pick(words));
+  };
+  Request defaults;
+  sample(defaults.concurrency, {"12"});
+  // A streamed range needs more than ten keys to have a second chunk.
+  sample(defaults.keys, {"3", sampled.range_streams ? "24" : "10"});
+  if (!run.placed.placement.is_this_machine || run.system.description) return defaults;
+  sample(defaults.rate, {"15/s", "40/s", "100/s", "200/s"});
+  sample(defaults.operation_timeout, {"2s"});
+  if (asked.nemesis.is_given() || run.schedule != nullptr || run.has_preset()) return defaults;
+  sample(defaults.nodes, {"1", "3", "3"});
+  defaults.nemesis.set(sample_faults(sampled, first_of(asked.nodes, defaults.nodes)() == 1, rng.fork("nemesis")));
+  return defaults;
+}
+
+}  // namespace
+
+Result<SampledMvcc> resolve_mvcc(const RunBasis& run, const WorkloadInfo& workload) {
+  if (workload.name != "mvcc") return SampledMvcc();
+  const Request& asked = run.asked;
+  const bool is_shared = !run.placed.placement.is_this_machine;
+  auto sampled = sample_mvcc_settings({.seed = asked.seed(),
+                                       .pinned = asked.mvcc(),
+                                       .avoided = asked.avoid(),
+                                       .is_shared = is_shared,
+                                       .sets_server = !is_shared && !asked.server_flags.is_given(),
+                                       .is_etcd = run.system.row->facts.name == "etcd",
+                                       .may_be_heavy = run.has_preset()});
+  if (!sampled) return sampled.error();
+  MvccSettings& settings = sampled.value();
+  // --set etcd.auto-compaction-retention=1, for one.
+  settings.others_compact |= asked.server_flags().contains("auto-compaction");
+  return SampledMvcc{settings, sample_defaults(run, settings), {asked.mvcc.with(pins_of(settings)), asked.avoid}};
+}
+
+}  // namespace faultline::cli

@@ -1,0 +1,90 @@
+// Refuses an option that the user has chosen, and no stage has used. The advice only words that: an option without any
+// is refused too.
+#include <fmt/format.h>
+
+#include "adapters/options/choices.hpp"
+#include "stages.hpp"
+
+namespace faultline::cli {
+namespace {
+
+struct Advice {
+  OptionList options;
+  std::string reason;
+  const char* remedy = "add that, or remove it";
+};
+
+std::vector<Advice> advice_for_options(const Request& asked) {
+  return {
+      {{asked.keep_going}, "requires --online"},
+      {{asked.prepare_for}, "requires --schedule"},
+      {{asked.guest_path}, "requires --deterministic"},
+      {{asked.preset}, "cannot be used with --schedule or --endpoints", "remove one of them"},
+      {{asked.aim, asked.recovery_time, asked.election_time, asked.episodes, asked.experience, asked.without},
+       "requires --preset",
+       "add --preset hunt"},
+      {{asked.episode},
+       "requires --preset and a run that plays episodes, so neither --aim nor --episodes 0",
+       "add --preset hunt, or remove it"},
+      {{asked.clock_skew},
+       "has no effect with --preset or --schedule, or if clock is not among the faults of this run",
+       "add clock to --nemesis, or remove it"},
+      {{asked.mvcc, asked.avoid}, "requires the workload mvcc"},
+      {{asked.ttl}, "requires the workload lock, fenced-lock or lease"},
+      {{asked.maelstrom}, "requires --target maelstrom"},
+      {{asked.log_entries},
+       "requires --target etcd on this machine, no --server-flags, and a workload other than mvcc",
+       "remove it; mvcc has the settings snapshot-count and catch-up-entries"},
+      {{asked.server_flags},
+       "and --set etcd.FLAG apply only to a built-in target that faultline starts",
+       "remove them"},
+      {{asked.binary, asked.upgrade_to},
+       "applies only to daemons of " + cluster_targets(" or ") + " that faultline starts",
+       "remove it; a description or an inventory names its own program"},
+      {{asked.protocol, asked.skip_hashkv}, "applies only to etcd", "remove it"},
+      {{asked.actions},
+       "requires --actions-file, or a description whose nodes faultline starts",
+       "add --actions-file, or remove it"},
+      {{asked.compose, asked.nodes_of},
+       "needs --system, and cannot be used with --endpoints, --inventory or [node] start",
+       "choose one source of nodes; `faultline init NAME --from FILE` describes containers"},
+      {{asked.cacert, asked.cert, asked.key, asked.user, asked.password_file},
+       "applies only to a cluster that is already running",
+       "name it with --endpoints, or remove it"},
+      {{asked.command, asked.actions_file, asked.max_outage}, "requires --endpoints"},
+      {{asked.cluster, asked.expect_voters}, "requires --endpoints, and applies only to etcd and described systems"},
+      {{asked.repair}, "requires --command"},
+      {{asked.with}, "requires --actions-file or --via"},
+      {{asked.allow_no_effect}, "requires --command or --actions-file or --mark"},
+      {{asked.via},
+       "requires --endpoints and faults to inject",
+       "give both, as in --endpoints URL --nemesis partition,clock-skew"},
+      {{asked.quiet_for, asked.allow_quorum_loss, asked.dry_run},
+       "requires --command or --actions-file, or --endpoints with --nemesis"},
+      {{asked.inventory},
+       "cannot be used with --endpoints unless there are faults to inject",
+       "add --nemesis, or remove one of them"},
+      {{asked.fails_over_within}, "has no effect with --endpoints", "use --max-outage"}};
+}
+
+}  // namespace
+
+Result<void> refuse_unused(const RunBasis& run, const OptionList& used) {
+  const Request& asked = run.asked;
+  const auto is_unused = [&](const Option& option) {
+    return option.is_chosen() && !std::ranges::contains(used, option.name(), &Option::name);
+  };
+  for (const auto& [options, reason, remedy] : advice_for_options(asked)) {
+    if (const auto unused = std::ranges::find_if(options, is_unused); unused != options.end())
+      return Error::bad_input(fmt::format("--{} {}", unused->name(), reason), remedy);
+  }
+  const runner::Placement& placement = run.placed.placement;
+  for (const OptionSpec& row : asked.verb->options) {
+    if (!is_unused(asked[row.name])) continue;
+    const std::string where = placement.is_default() ? "in this run" : "with " + placement.name;
+    return Error::bad_input(fmt::format("--{} has no effect {}", row.name, where), "remove it");
+  }
+  return {};
+}
+
+}  // namespace faultline::cli

@@ -1,0 +1,154 @@
+// resolve() decides a run once: its run.toml gives the same run again, and no option is ignored.
+#include <faultline/formats.hpp>
+
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "adapters/configure/supplies.hpp"
+#include "adapters/features/containers/feature.hpp"
+#include "adapters/features/deployment/feature.hpp"
+#include "adapters/features/guest/feature.hpp"
+#include "adapters/features/maelstrom/feature.hpp"
+#include "adapters/features/redis/feature.hpp"
+#include "adapters/features/stores/feature.hpp"
+#include "adapters/features/suite/feature.hpp"
+
+namespace faultline::cli {
+namespace {
+
+class Resolve : public testing::Test {
+ protected:
+  static void SetUpTestSuite() {
+    for (const Feature& feature : {stores_feature(), containers_feature(), redis_feature(), maelstrom_feature(),
+                                   guest_feature(), suite_feature(), deployment_feature()})
+      add_feature(feature.name, feature.supplies);
+  }
+  void SetUp() override {
+    std::string pattern = std::filesystem::temp_directory_path() / "faultline-resolve-XXXXXX";
+    folder_ = ::mkdtemp(pattern.data());
+    std::ofstream(folder_ / "system.toml") << R"toml(name = "store"
+nodes = [3, 5]
+[parameters]
+batch = { default = 8, sample = [1, 64] }
+[node]
+start = ["/bin/true", "{client}", "{peer}", "{batch}"]
+[client]
+run = ["/bin/true"]
+[workloads]
+register = { keys = 4, rate = "40/s" }
+set = {}
+lease = { ttl = "4s" }
+)toml";
+  }
+  void TearDown() override { std::filesystem::remove_all(folder_); }
+
+  // HERE stands for the test's directory.
+  Result<runner::RunConfig> resolved(const std::string& line) {
+    std::vector<std::string> words = split(line, ' ');
+    for (std::string& word : words) {
+      if (word.starts_with("HERE")) word.replace(0, 4, folder_.string());
+    }
+    std::erase(words, "");
+    const auto asked = Request::parse(*find_verb("run"), words);
+    return asked ? resolve(asked.value(), quiet_) : asked.error();
+  }
+
+  // As `faultline run DIRECTORY/run.toml` would.
+  Result<runner::RunConfig> resolved_again(const runner::RunConfig& config) {
+    std::ofstream(folder_ / "run.toml") << config.toml;
+    if (const auto& schedule = config.faults.schedule)
+      std::ofstream(folder_ / runner::given_schedule_file) << to_json(to_value(*schedule));
+    return resolved("HERE/run.toml");
+  }
+
+  std::filesystem::path folder_;
+  Console quiet_{Request::parse(*find_verb("run"), {"--quiet"}).value()};
+};
+
+// What decides the operations and the faults. A run.toml does not keep the order of groups that have keys.
+auto decisions_of(const runner::RunConfig& config) {
+  const runner::SystemConfig& system = config.system;
+  const runner::FaultConfig& faults = config.faults;
+  return std::tuple(system.name, system.nodes, system.reads, system.log_entries, system.gomaxprocs,
+                    system.failover_limit, system.recovery_limit, system.placement.name, config.workload.name,
+                    config.seed, config.concurrency, config.keys, config.rate, config.ttl, config.time_limit,
+                    config.operation_timeout, config.replace_after, config.silence, config.has_cold_keys,
+                    config.check.consistency, config.check.is_online,
+                    std::set(faults.packages.begin(), faults.packages.end()), faults.required,
+                    faults.schedule ? to_json(to_value(*faults.schedule)) : "");
+}
+
+TEST_F(Resolve, AStoredConfigurationGivesThatConfigurationAgain) {
+  const std::vector<std::vector<std::string>> choices{
+      {"", "--target etcd", "--target redis", "--system HERE", "--target maelstrom --binary /bin/true",
+       "--endpoints http://127.0.0.1:1", "--endpoints http://127.0.0.1:1 --command true --max-outage 4s"},
+      {"", "", "--workload set", "--workload lease", "--workload mvcc", "--workload long-fork"},
+      {"", "", "--preset hunt", "--nemesis none", "--nemesis kill,pause --set nemesis.pause.interval=2s",
+       "--nemesis clock --clock-skew 5s"},
+      {"", "", "--nodes 5", "--rate 80/s", "--time-limit 1m", "--operation-timeout 8s", "--online"}};
+  std::size_t accepted = 0;
+  for (std::uint64_t seed = 0; seed < 150; ++seed) {
+    Rng rng(seed);
+    std::string line = "--seed " + std::to_string(seed);
+    for (const std::vector<std::string>& words : choices) line += " " + rng.pick(words);
+    const auto first = resolved(line);
+    if (!first) continue;
+    ++accepted;
+    const auto second = resolved_again(first.value());
+    ASSERT_TRUE(second.ok()) << line << "\n" << second.error().to_string();
+    EXPECT_EQ(second.value().toml, first.value().toml) << line;
+    EXPECT_EQ(decisions_of(second.value()), decisions_of(first.value())) << line;
+  }
+  EXPECT_GT(accepted, 60U);
+}
+
+TEST_F(Resolve, TheUserBeatsAPresetBeatsTheDescriptionBeatsTheDefault) {
+  EXPECT_EQ(resolved("--seed 1").value().rate, 500);
+  EXPECT_EQ(resolved("--seed 1 --system HERE --nemesis kill").value().rate, 40);
+  std::set<double> sampled;
+  for (int seed = 0; seed < 20; ++seed) {
+    const std::string line = "--system HERE --preset hunt --nemesis kill --seed " + std::to_string(seed);
+    sampled.insert(resolved(line).value().rate);
+  }
+  EXPECT_EQ(resolved("--seed 1 --system HERE --preset hunt --rate 7/s").value().rate, 7);
+  EXPECT_EQ(sampled, (std::set<double>{10, 40, 80}));
+}
+
+// A value that differs from the option's default.
+std::string other_value(const OptionSpec& row) {
+  if (!row.choices.empty()) return split(row.choices, '|').back();
+  using enum OptionKind;
+  const std::map<OptionKind, const char*> values{{flag, "true"}, {number, "5"},  {duration, "7s"},
+                                                 {size, "1KiB"}, {rate, "70/s"}, {share, "0.5"}};
+  return values.contains(row.kind) ? values.at(row.kind) : "/bin/true";
+}
+
+TEST_F(Resolve, EachOptionChangesTheRunOrIsRefused) {
+  for (const std::string base : {"--seed 1 --nemesis kill", "--seed 1 --endpoints http://127.0.0.1:1"}) {
+    const std::string usual = resolved(base).value().toml;
+    for (const OptionSpec& row : find_verb("run")->options) {
+      if (row.name == "yes" || base.contains(row.name)) continue;  // Consent is never stored.
+      const auto config = resolved(base + " --" + std::string(row.name) + "=" + other_value(row));
+      EXPECT_TRUE(!config || config.value().toml != usual) << base << " --" << row.name;
+    }
+  }
+}
+
+TEST_F(Resolve, AnOptionThatNoStageUsesIsRefusedByItsName) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"--ttl 3s", "--ttl requires the workload lock"},
+      {"--preset hunt --episode load=burst --episodes 0", "--episode requires --preset and a run that plays episodes"},
+      {"--endpoints http://127.0.0.1:1 --gomaxprocs 2", "--gomaxprocs has no effect with --endpoints"},
+      {"--nemesis kill --clock-skew 5s", "--clock-skew has no effect"}};
+  for (const auto& [line, message] : cases) {
+    const auto config = resolved(std::string("--seed 1 ") + line);
+    ASSERT_FALSE(config.ok()) << line;
+    EXPECT_EQ(config.error().exit_code(), 64) << line;
+    EXPECT_TRUE(config.error().message.starts_with(message)) << config.error().message;
+  }
+}
+
+}  // namespace
+}  // namespace faultline::cli
