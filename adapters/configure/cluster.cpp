@@ -125,12 +125,13 @@ Result<ChosenCluster> resolve_cluster(const RunBasis& run, const WorkloadInfo& w
   OptionList& all = options.value();
   all.insert(all.end(), {nodes, reads, asked.fsync, asked.rollback, asked.deterministic, asked.seed,
                          first_of(asked.recovers_within, defaults.value().recovers_within)});
-  if (is_supervised) {
-    all.insert(all.end(), {asked.network, first_of(asked.gomaxprocs, preset.gomaxprocs), asked.max_clock_drift,
-                           asked.fails_over_within});
-  }
-  if (is_supervised || facts.name == "etcd") all.push_back(asked.skip_hashkv);
-  if (asked.protocol() != "grpc" || facts.name == "etcd") all.push_back(asked.protocol);
+  if (is_supervised)
+    all.insert(all.end(), {asked.network, first_of(asked.gomaxprocs, preset.gomaxprocs), asked.fails_over_within});
+  if (std::ranges::contains(paths, "lease")) all.push_back(asked.max_clock_drift);
+  // raftd has only etcd's JSON gateway.
+  const bool speaks_as_etcd = reached_as(*run.system.row).facts.name == "etcd";
+  if (speaks_as_etcd) all.push_back(asked.skip_hashkv);
+  if (facts.name == "etcd" || (speaks_as_etcd && asked.protocol() == "json")) all.push_back(asked.protocol);
   return ChosenCluster{nodes(), defaults.value(), all};
 }
 

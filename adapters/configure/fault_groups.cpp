@@ -90,6 +90,13 @@ Result<FaultGroups> resolve_fault_groups(const RunBasis& run, const runner::RunC
   const auto names = system.description ? described_groups(run, so_far, usual) : built_in_groups(asked, usual);
   if (!names) return names.error();
 
+  // Without --nemesis, a described system plays the test of an upgrade. A run without any fault only starts its nodes.
+  const bool has_final_groups =
+      run.schedule == nullptr && !run.has_preset() && (asked.nemesis.is_given() || !system.description);
+  if (asked.upgrade_to.is_given() && has_final_groups && !usual.empty() && !std::ranges::contains(usual, "upgrade"))
+    return Error::bad_input("--upgrade-to has no effect: upgrade is not among the faults of this run",
+                            "add upgrade to --nemesis");
+
   FaultGroups groups{.names = names.value(), .are_default = !named.is_given(), .keys = asked.fault_keys};
   const bool has_own_choice = asked.nemesis.is_given() || run.schedule != nullptr || run.has_preset();
   if (!has_own_choice && !is_supervised && !run.placed.runs_commands)

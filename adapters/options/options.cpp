@@ -16,7 +16,7 @@ OptionSpec set_option(std::string_view placeholder, std::string help, std::strin
 
 OptionSpec set_key_option(std::string_view section) {
   return set_option("KEY=VALUE",
-                    "set a parameter of the description, or a key such as nemesis.pause.interval=5s; `faultline "
+                    "set a parameter of the description, or a key such as nemesis.kill.target=all; `faultline "
                     "reference settings` lists the keys",
                     section);
 }

@@ -73,6 +73,11 @@ std::string Request::to_toml(bool with_defaults, bool with_secrets) const {
   const auto stored = [with_secrets](const std::string& text) {
     return with_secrets ? live::reveal_secrets(text) : text;
   };
+  const auto array_of = [](const std::vector<std::string>& items) {
+    toml::array array;
+    array.insert(array.end(), items.begin(), items.end());
+    return array;
+  };
   toml::table table;
   for (const OptionSpec& option : verb->options) {
     const Option& own = (*this)[option.name];
@@ -85,9 +90,7 @@ std::string Request::to_toml(bool with_defaults, bool with_secrets) const {
     } else if (option.kind == OptionKind::number && text.size() < 19 && (text.front() != '0' || text == "0")) {
       table.insert(option.name, static_cast<std::int64_t>(std::stoull(text)));
     } else if (option.kind == OptionKind::list) {
-      toml::array items;
-      for (const std::string& item : split(text, ',')) items.push_back(item);
-      table.insert(option.name, std::move(items));
+      table.insert(option.name, array_of(split(text, ',')));
     } else {
       table.insert(option.name, text);
     }
@@ -100,6 +103,7 @@ std::string Request::to_toml(bool with_defaults, bool with_secrets) const {
       packages.insert(parts[0], toml::table{});
       packages[parts[0]].as_table()->insert(parts[1], text);
     }
+    if (!schedule.is_given() && !std::ranges::is_sorted(nemesis())) packages.insert("order", array_of(nemesis()));
     table.insert("nemesis", std::move(packages));
   }
   toml::table values;

@@ -27,10 +27,18 @@ namespace faultline::cli {
 
 namespace {
 
-// Earlier versions accepted `dwell` and any workload's `ttl`, to no effect, and version 0.8 had the mechanism netem.
+// Earlier versions stored options that had no effect on their run, and which are now refused.
+void drop_idle_options(Request& stored) {
+  if (stored.workload.is_given() && !are_held(find_workload(stored.workload()).value().objects)) stored.ttl.unset();
+  const std::string target = stored.is_described() ? "" : stored.target();
+  if (target != "raft") stored.max_clock_drift.unset();
+  if (target != "raft" && target != "etcd")
+    stored = stored.including({stored.protocol.cleared(), stored.skip_hashkv.cleared()});
+  if (!stored.schedule.is_given() && !std::ranges::contains(stored.nemesis(), "upgrade")) stored.upgrade_to.unset();
+}
+
+// Earlier versions accepted `dwell`, to no effect, and version 0.8 had the mechanism netem.
 void upgrade_options_of_run(toml::table& options) {
-  const auto workload = find_workload(options["workload"].value_or(""));
-  if (workload && !are_held(workload.value().objects)) options.erase("ttl");
   if (!options["nemesis"].is_table()) return;
   for (auto&& [package, node] : *options["nemesis"].as_table()) {
     toml::table* parameters = node.as_table();
@@ -329,14 +337,21 @@ void RequestReader::read_file(const std::string& path, std::string_view section)
     return;
   }
   std::error_code ignored;
-  if (!section.empty() || exists(std::filesystem::path(path).parent_path() / "history.jsonl", ignored))
-    upgrade_options_of_run(*chosen);
+  const bool is_stored =
+      !section.empty() || exists(std::filesystem::path(path).parent_path() / "history.jsonl", ignored);
+  if (is_stored) upgrade_options_of_run(*chosen);
   std::vector<std::string> packages;
+  // Tables have no order, and the same seed gives other faults if their groups change places.
+  std::string problem_of_order;
+  const toml::node* const order = (*chosen)["nemesis"]["order"].node();
+  const auto ordered =
+      order != nullptr ? text_of(*find_option(*verb_, "nemesis"), *order, problem_of_order) : std::nullopt;
   for (const auto& [key, node] : *chosen) {
     const std::string name(key.str());
     const std::string place = place_of(path, key.source().begin);
     if (name == "nemesis" && node.is_table()) {
       for (const auto& [package, parameters] : *node.as_table()) {
+        if (ordered && package == "order") continue;
         packages.emplace_back(package.str());
         if (!parameters.is_table()) {
           problems_.push_back(fmt::format("{}: error: nemesis.{} is a table of parameters",
@@ -372,7 +387,10 @@ void RequestReader::read_file(const std::string& path, std::string_view section)
       assign(name, *text, option ? place_of(path, node.source().begin) : place);
     }
   }
+  const std::vector<std::string> first = split(ordered.value_or(""), ',');
+  std::ranges::stable_sort(packages, {}, [&](const std::string& group) { return std::ranges::find(first, group); });
   if (!packages.empty()) assign("nemesis", join(packages, ","), path);
+  if (is_stored) drop_idle_options(request_);
   // A file with a seed keeps the faults that it had before there was this option.
   if (chosen->contains("seed") && !request_.clock_skew.is_given() && std::ranges::contains(request_.nemesis(), "clock"))
     request_.clock_skew.set("random");

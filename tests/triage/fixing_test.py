@@ -136,6 +136,7 @@ class Fixing(WithStore):
         for bundle, finding in (('finding', crash), ('other', anomaly)):
             self.assertEqual(self.json_in(f'{bundle}/verdict.json')['findings'][0]['cause'], finding['cause'])
             self.assertEqual((self.folder / bundle / 'minimal.jsonl').exists(), finding is anomaly)
+        self.expect('faultline replay finding --set nemesis=kill', 64, 'no effect on a replay')
         self.expect('faultline replay finding --set cache=off', 1, 'looking for: KeyError.* did not recur')
 
     def test_a_bundle_is_replaced_only_by_a_complete_one_and_names_what_it_lacks(self):

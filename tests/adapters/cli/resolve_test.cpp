@@ -67,7 +67,7 @@ lease = { ttl = "4s" }
   Console quiet_{Request::parse(*find_verb("run"), {"--quiet"}).value()};
 };
 
-// What decides the operations and the faults. A run.toml does not keep the order of groups that have keys.
+// What decides the operations and the faults.
 auto decisions_of(const runner::RunConfig& config) {
   const runner::SystemConfig& system = config.system;
   const runner::FaultConfig& faults = config.faults;
@@ -75,8 +75,7 @@ auto decisions_of(const runner::RunConfig& config) {
                     system.failover_limit, system.recovery_limit, system.placement.name, config.workload.name,
                     config.seed, config.concurrency, config.keys, config.rate, config.ttl, config.time_limit,
                     config.operation_timeout, config.replace_after, config.silence, config.has_cold_keys,
-                    config.check.consistency, config.check.is_online,
-                    std::set(faults.packages.begin(), faults.packages.end()), faults.required,
+                    config.check.consistency, config.check.is_online, faults.packages, faults.required,
                     faults.schedule ? to_json(to_value(*faults.schedule)) : "");
 }
 
@@ -85,7 +84,7 @@ TEST_F(Resolve, AStoredConfigurationGivesThatConfigurationAgain) {
       {"", "--target etcd", "--target redis", "--system HERE", "--target maelstrom --binary /bin/true",
        "--endpoints http://127.0.0.1:1", "--endpoints http://127.0.0.1:1 --command true --max-outage 4s"},
       {"", "", "--workload set", "--workload lease", "--workload mvcc", "--workload long-fork"},
-      {"", "", "--preset hunt", "--nemesis none", "--nemesis kill,pause --set nemesis.pause.interval=2s",
+      {"", "", "--preset hunt", "--nemesis none", "--nemesis pause,kill --set nemesis.pause.interval=2s",
        "--nemesis clock --clock-skew 5s"},
       {"", "", "--nodes 5", "--rate 80/s", "--time-limit 1m", "--operation-timeout 8s", "--online"}};
   std::size_t accepted = 0;
@@ -141,6 +140,9 @@ TEST_F(Resolve, AnOptionThatNoStageUsesIsRefusedByItsName) {
       {"--ttl 3s", "--ttl requires the workload lock"},
       {"--preset hunt --episode load=burst --episodes 0", "--episode requires --preset and a run that plays episodes"},
       {"--endpoints http://127.0.0.1:1 --gomaxprocs 2", "--gomaxprocs has no effect with --endpoints"},
+      {"--nemesis kill --upgrade-to /bin/true", "--upgrade-to has no effect"},
+      {"--system HERE --max-clock-drift 0.2", "--max-clock-drift has no effect"},
+      {"--target redis --skip-hashkv", "--skip-hashkv applies only to etcd"},
       {"--nemesis kill --clock-skew 5s", "--clock-skew has no effect"}};
   for (const auto& [line, message] : cases) {
     const auto config = resolved(std::string("--seed 1 ") + line);

@@ -125,7 +125,7 @@ Result<std::vector<KnownFinding>> read_known_findings(std::string_view path, std
 std::vector<std::string> command_of(const Matrix& matrix, const RunSpec& run);
 
 // A key of `set` holds for all runs of a matrix, but `run` refuses one for a fault that it does not have. The same goes
-// for `ttl` and a workload without leases.
+// for `upgrade-to`, and for `ttl` and a workload without leases.
 RunSpec without_idle_keys(RunSpec run);
 
 inline bool is_deterministic(const RunSpec& run) {

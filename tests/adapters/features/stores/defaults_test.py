@@ -105,7 +105,7 @@ class Skew(WithServer):
         """The groups of such a run, and the clock that it pins."""
         self.sh(f'faultline run {options} --time-limit 10ms --rate 20/s', None)
         stored = tomllib.loads(self.read('runs/latest/run.toml'))['nemesis']
-        return set(stored), stored['clock'].get('clock') if isinstance(stored, dict) else None
+        return set(stored) - {'order'}, stored['clock'].get('clock') if isinstance(stored, dict) else None
 
     def test_the_default_run_of_raftd_has_partitions_and_monotonic_skew(self):
         self.require_clocks()

@@ -75,6 +75,11 @@ Result<bool> choose_tested_system(Request& run, const fs::path& source, const Re
   const auto with_keys = run.including_keys(asked.deferred_keys);
   if (!with_keys) return with_keys.error();
   run = with_keys.value();
+  for (const std::string& key : run.keys_of_set) {
+    if (key.starts_with("nemesis") && !key.ends_with(".mechanism"))
+      return Error::bad_input("--set " + key + " has no effect on a replay, which injects the recorded faults",
+                              "give it to `faultline run`");
+  }
   if (auto known = asked.save.is_given() ? Result<void>() : run.require_secrets(); !known) return known.error();
 
   const bool has_other_timing = asked.deterministic.is_given() && (asked.deterministic() || was_deterministic);
