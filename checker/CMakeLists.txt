@@ -2,7 +2,7 @@
 # independent verifier; explain/: small counterexamples and their sentences; online/: judging while the run goes on;
 # txn/: transactions, with a verifier of their own; weak/: levels below linearizability; mvcc/: revisions and watches.
 # cumulative/: models whose state depends on every change; program/: the protocol of model programs.
-# raft/: the rules of Raft's messages; proof/stored/: upgrades of old certificates.
+# raft/: the rules of Raft's messages.
 # Verifiers share no batch with what they verify. The other batches keep equal private names apart.
 find_package(nlohmann_json REQUIRED)
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Quick")
@@ -11,9 +11,8 @@ endif()
 faultline_room(checker EXPORTED SANITIZED SOURCES_FROM . models search search/foresight register monitors monitors/containers monitors/counters
                                              monitors/sets proof explain explain/classes online txn txn/verifier weak mvcc mvcc/assignment
                                              mvcc/verifier cumulative program register/prices proof/counting explain/registers search/containers
-                                             proof/stored
                APART ${large_templates} txn/verifier+mvcc/verifier+weak/verify.cpp+weak/convergence_verify.cpp+weak/log_verify.cpp
-                     explain+recording_hints.cpp+program/merging.cpp+mvcc+proof/stored proof
+                     explain+recording_hints.cpp+program/merging.cpp+mvcc+old_certificates.cpp proof
                      engines.cpp+search+register+monitors/sets monitors+txn+weak
                DEPENDS history
                PRIVATE fmt::fmt Threads::Threads $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)

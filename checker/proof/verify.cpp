@@ -26,7 +26,7 @@
 #include "models/set_answers.hpp"
 #include "models/words.hpp"
 #include "mvcc/verifier/verify.hpp"
-#include "proof/stored/old_certificates.hpp"
+#include "old_certificates.hpp"
 #include "txn/verifier/verify.hpp"
 #include "weak/updates.hpp"
 #include "weak/weak.hpp"

@@ -117,6 +117,7 @@ TEST_F(Resolve, TheUserBeatsAPresetBeatsTheDescriptionBeatsTheDefault) {
 
 // A value that differs from the option's default.
 std::string other_value(const OptionSpec& row) {
+  if (row.name == "reads") return "serializable";  // Each target has another default.
   if (!row.choices.empty()) return split(row.choices, '|').back();
   using enum OptionKind;
   const std::map<OptionKind, const char*> values{{flag, "true"}, {number, "5"},  {duration, "7s"},
