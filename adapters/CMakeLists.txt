@@ -13,6 +13,8 @@ add_library(faultline_asio INTERFACE)
 target_link_libraries(faultline_asio INTERFACE Boost::headers Threads::Threads)
 target_compile_definitions(faultline_asio INTERFACE BOOST_ASIO_SEPARATE_COMPILATION BOOST_BEAST_SEPARATE_COMPILATION
                                                     BOOST_ASIO_NO_DEPRECATED)
+# When it optimises, GCC 16 takes the allocation of Asio's coroutine frames for a mismatch of new and delete.
+target_compile_options(faultline_asio INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
 add_library(faultline::asio ALIAS faultline_asio)
 
 foreach(room live/clock live/disk live live/http etcd raft/daemon raft/control description run)

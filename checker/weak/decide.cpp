@@ -131,7 +131,8 @@ Proofs decide_eventual(const Accesses& accesses) {
         return refuted("eventual", "lost-write", parts.appends.empty() ? std::vector{read} : std::vector{read, missed});
     }
   }
-  return is_compared && !is_in_doubt ? Proofs{{"eventual"}} : Proofs();
+  if (!is_compared || is_in_doubt) return {};
+  return Proofs{{"eventual"}};
 }
 
 Proofs decide_as_read(const Accesses& accesses, std::string_view level, std::uint64_t effort,
