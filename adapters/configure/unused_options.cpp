@@ -16,7 +16,7 @@ struct Advice {
 
 std::vector<Advice> advice_for_options(const Request& asked) {
   return {
-      {{asked.keep_going}, "requires --online"},
+      {{asked.keep_going}, "requires --online", "add --online, or remove it"},
       {{asked.prepare_for}, "requires --schedule"},
       {{asked.guest_path}, "requires --deterministic"},
       {{asked.preset}, "cannot be used with --schedule or --endpoints", "remove one of them"},

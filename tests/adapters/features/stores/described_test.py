@@ -11,9 +11,9 @@ class Described(AsAUser):
         self.write('s.toml', f'node.start = ["python3", "{HERE}/objects.py", "serve", "{{client}}"]\n'
                              f'client.run = ["python3", "{HERE}/objects.py", "client", "{{client}}"]\n')
         self.assertNotIn('degraded', self.sh('faultline doctor --system s.toml --nodes 1 --check-client'))
-        options = '--system s.toml --nodes 1 --concurrency 3 --nemesis none --ttl 1s --workload '
+        options = '--system s.toml --nodes 1 --concurrency 3 --nemesis none --workload '
         for workload in 'kv-append set queue lock fenced-lock lease append bank'.split():
-            self.valid(options + workload, 2)
+            self.valid(options + workload + (' --ttl 1s' if workload in ('lock', 'fenced-lock', 'lease') else ''), 2)
         self.sh(f'PLANT=stack faultline run --time-limit 5s {options} queue', 1)
 
     def test_a_description_is_not_mistaken_for_a_configuration(self):
