@@ -66,7 +66,7 @@ TEST(Fields, ThatNobodyReadsAreListedOnceAndTravelAlong) {
   EXPECT_TRUE(begins_with(remark->text, "\"region\", \"latency\""));
   EXPECT_EQ(read.history.extra(1).get("latency"), Value(3));
   const std::string usual =
-      R"({"index":0,"time":1,"type":"invoke","process":0,"f":"write","value":1,"node":"n1","version":3,"member_id":"a","raft_term":2,"ttl":5})";
+      R"({"index":0,"time":1,"type":"invoke","process":0,"f":"write","value":1,"node":"n1","version":3,"member_id":"a","raft_term":2})";
   EXPECT_EQ(find_remark(read_ok(usual + "\n"), "unread-fields"), nullptr);
 }
 

@@ -30,7 +30,6 @@ bool holds(const Names& names, std::string_view name) {
 }  // namespace
 
 void UnreadFields::look_at_name(std::string_view name) {
-  if (name == "ttl") return;  // The model kv reads it.
   if (is_usual_extra(name) || holds(unread_, name) || unread_.size() >= most_names) return;
   unread_.emplace_back(name);
 }
