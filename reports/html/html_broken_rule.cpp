@@ -125,8 +125,8 @@ void write_logs_and_message(HtmlWriter& html, const RuleViolation& violation, co
 
 }  // namespace
 
-void write_rule_advice(HtmlWriter& html, const RuleViolation& violation) {
-  html.element("p", {{"class", "advice"}}, rule_advice(&violation));
+void write_rule_advice(HtmlWriter& html, const RuleViolation& violation, const std::string& own_advice) {
+  html.element("p", {{"class", "advice"}}, own_advice.empty() ? rule_advice(&violation) : own_advice);
   if (violation.is_guess) html.element("p", {{"class", "caveat"}}, guessed_fields_caveat);
 }
 

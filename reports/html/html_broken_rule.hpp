@@ -17,8 +17,8 @@ struct RuleContext {
   std::string_view heading_tag = "h3";
 };
 
-// Where to look, and whether the meaning of the messages is a guess.
-void write_rule_advice(HtmlWriter& html, const RuleViolation& violation);
+// Where to look, and whether the meaning of the messages is a guess. `own_advice` replaces that of the rule.
+void write_rule_advice(HtmlWriter& html, const RuleViolation& violation, const std::string& own_advice = {});
 void write_rule_evidence(HtmlWriter& html, const RuleViolation& violation, const RuleContext& context);
 // All of that but the picture of the messages, in a fold.
 void write_rule_fold(HtmlWriter& html, const RuleViolation& violation, const RuleContext& context);

@@ -128,8 +128,7 @@ void write_problem_evidence(HtmlWriter& html, const SuiteReport& report, const S
   html.value_element("p", {{"class", "lead"}},
                      spoken(problem.violation ? problem.violation->sentence : problem.sentence));
   if (problem.violation) {
-    if (problem.has_advice_of_test) html.element("p", {{"class", "advice"}}, report.advice_for(problem));
-    write_rule_advice(html, *problem.violation);
+    write_rule_advice(html, *problem.violation, problem.has_advice_of_test ? report.advice_for(problem) : "");
     draw_step_picture(html, picture_of_rule(*problem.violation));
   } else {
     if (const std::string advice = report.advice_for(problem); !advice.empty())

@@ -54,17 +54,17 @@ Result<void> ModelProcess::start() {
                               R"(give the whole command, as in --model-program "python3 model.py")");
   }
   child_ = std::move(child).value();
-  input_ = std::move(input.value().writing);
+  input_ = std::move(input).value();
   output_ = std::move(output.value().reading);
   errors_ = std::move(errors.value().reading);
-  for (const Descriptor* own : {&input_, &output_, &errors_}) ::fcntl(own->get(), F_SETFL, O_NONBLOCK);
+  for (const Descriptor* own : {&input_.writing, &output_, &errors_}) ::fcntl(own->get(), F_SETFL, O_NONBLOCK);
   return {};
 }
 
 void ModelProcess::end() {
   child_.end();
   read_log();
-  for (Descriptor* own : {&input_, &output_, &errors_}) own->reset();
+  for (Descriptor* own : {&input_.reading, &input_.writing, &output_, &errors_}) own->reset();
   received_.clear();
   outgoing_.clear();
   sent_ = announced_ = 0;
@@ -101,16 +101,14 @@ Error ModelProcess::ended() {
 
 bool ModelProcess::transfer() {
   if (!outgoing_.empty()) {
-    const ssize_t count = ::write(input_.get(), outgoing_.data() + sent_, outgoing_.size() - sent_);
+    const ssize_t count = ::write(input_.writing.get(), outgoing_.data() + sent_, outgoing_.size() - sent_);
     if (count > 0) sent_ += static_cast<std::size_t>(count);
-    // If it has closed its input, its output tells what has become of it.
-    if (count < 0 && errno == EPIPE) sent_ = outgoing_.size();
     // Erasing after every write would take quadratic time for a line that holds a whole history.
     if (2 * sent_ >= outgoing_.size()) outgoing_.erase(0, std::exchange(sent_, 0));
   }
   std::array<pollfd, 3> pipes{{{.fd = output_.get(), .events = POLLIN, .revents = 0},
                                {.fd = errors_.get(), .events = POLLIN, .revents = 0},
-                               {.fd = outgoing_.empty() ? -1 : input_.get(), .events = POLLOUT, .revents = 0}}};
+                               {.fd = outgoing_.empty() ? -1 : input_.writing.get(), .events = POLLOUT, .revents = 0}}};
   if (::poll(pipes.data(), pipes.size(), poll_milliseconds) <= 0) return true;
   if (pipes[1].revents != 0) read_log();
   return pipes[0].revents == 0 || read_into(received_, output_);

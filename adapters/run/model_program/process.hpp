@@ -15,7 +15,7 @@ namespace faultline::model {
 
 class ModelProcess final : public ModelChannel {
  public:
-  // `gives_up` is polled during each wait. REQUIRES: there is a word, and SIGPIPE is ignored.
+  // `gives_up` is polled during each wait. REQUIRES: there is a word.
   ModelProcess(std::vector<std::string> words, std::function<bool()> gives_up,
                Duration answer_limit = std::chrono::seconds(10))
       : words_(std::move(words)), gives_up_(std::move(gives_up)), answer_limit_(answer_limit) {}
@@ -38,7 +38,9 @@ class ModelProcess final : public ModelChannel {
   const std::function<bool()> gives_up_;
   const Duration answer_limit_;  // It applies to every answer but the first.
   Child child_;
-  Descriptor input_, output_, errors_;
+  // Both ends of its input stay open here, so that writing to a program that has ended raises no SIGPIPE.
+  StreamEnds input_;
+  Descriptor output_, errors_;
   std::string outgoing_, received_;
   std::size_t sent_ = 0;       // The bytes of outgoing_ that the program has been given.
   std::size_t announced_ = 0;  // Lines that exchange() need not send.

@@ -83,6 +83,8 @@ TEST(SeveralBugs, ALogThatIsDamagedByAKillBetweenFileCallsFailsThatTestWithItsHi
   ASSERT_EQ(fake.report.problems.size(), 1U);
   EXPECT_EQ(fake.report.problems.front().id, "crash-point");
   EXPECT_TRUE(fake.report.problems.front().has_advice_of_test);
+  const std::string page = render_suite_html(fake.report);
+  EXPECT_FALSE(page.contains(find_raft_rule("entries-stay")->advice)) << "the page also has the hint of the rule";
 }
 
 TEST(SeveralBugs, AFollowerThatStaysBehindInAnyStoryIsLaidToTheSnapshots) {
