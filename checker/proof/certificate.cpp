@@ -124,37 +124,31 @@ namespace {
 
 // JSON text must be UTF-8; a value from a broken system may not be. Bytes that are no UTF-8 are written as U+FFFD,
 // which the digest then tells apart from the original: such a certificate is refused rather than believed.
-std::string json_text(std::string_view text) {
-  return Json(std::string(text)).dump(-1, ' ', false, Json::error_handler_t::replace);
-}
+std::string dumped(const Json& json) { return json.dump(-1, ' ', false, Json::error_handler_t::replace); }
 
-std::string value_json(const Value& value) {
+Json json_of(const Value& value) {
+  Json items = Json::array();
   switch (value.kind()) {
-    case Value::Kind::null: return "null";
-    case Value::Kind::boolean: return value.as_boolean() ? "true" : "false";
-    case Value::Kind::integer: return fmt::format("{}", value.as_integer());
+    case Value::Kind::null: return nullptr;
+    case Value::Kind::boolean: return value.as_boolean();
+    case Value::Kind::integer: return value.as_integer();
     case Value::Kind::real:
-      if (std::isfinite(value.as_real())) return Json(value.as_real()).dump();
-      return fmt::format("{{\"real\":\"{}\"}}", value.to_string());
-    case Value::Kind::string: return json_text(value.as_text());
-    case Value::Kind::keyword: return fmt::format("{{\"keyword\":{}}}", json_text(value.as_text()));
-    case Value::Kind::list: {
-      std::string text;
-      for (const Value& item : value.as_list()) text += (text.empty() ? "" : ",") + value_json(item);
-      return "[" + text + "]";
-    }
-    case Value::Kind::map: {
-      std::string text;
-      for (const Value::Entry& entry : value.as_map()) {
-        text += fmt::format("{}[{},{}]", text.empty() ? "" : ",", value_json(entry.first), value_json(entry.second));
-      }
-      return "{\"map\":[" + text + "]}";
-    }
-    case Value::Kind::tagged:
-      return fmt::format("{{\"tagged\":[{},{}]}}", json_text(value.tag()), value_json(value.tagged_value()));
+      return std::isfinite(value.as_real()) ? Json(value.as_real()) : Json{{"real", value.to_string()}};
+    case Value::Kind::string: return value.as_text();
+    case Value::Kind::keyword: return {{"keyword", value.as_text()}};
+    case Value::Kind::list:
+      for (const Value& item : value.as_list()) items.push_back(json_of(item));
+      return items;
+    case Value::Kind::map:
+      for (const auto& [key, item] : value.as_map()) items.push_back(Json::array({json_of(key), json_of(item)}));
+      return {{"map", std::move(items)}};
+    case Value::Kind::tagged: return {{"tagged", Json::array({value.tag(), json_of(value.tagged_value())})}};
   }
   FL_ASSERT(false && "unknown kind");
 }
+
+std::string json_text(std::string_view text) { return dumped(text); }
+std::string value_json(const Value& value) { return dumped(json_of(value)); }
 
 void append_numbers(std::string& out, std::string_view field, const std::vector<OperationIndex>& operations) {
   out += fmt::format(",\"{}\":[", field);
