@@ -109,7 +109,7 @@ class Examination {
     if (!program) return program.error();
     const auto lacks = node_.link.shell(fmt::format(
         R"(PATH=$PATH:/usr/sbin:/sbin; p=$(command -v {0}) || echo {0}; ldd "$p" 2>&1 | grep 'so.*not found'; :)",
-        shell_quoted(program.value())));
+        shell_word(program.value())));
     if (!lacks) return lacks.error();
     if (lacks.value().empty()) return {};
     const std::string& said = lacks.value();
@@ -174,7 +174,7 @@ Result<std::vector<std::string>> uninstall(const RemoteOptions& options) {
     const std::string state = node.link.path(options.inventory.state);
     const auto left = node.link.shell(fmt::format(
         "cd {0}/bin && rm -f ./*-{1} ./*-{1}.*.part {2}.lock && cd / && {{ rmdir {0}/bin {0} || echo stays; }}",
-        shell_quoted(state), checksum, name));
+        shell_word(state), checksum, name));
     if (!left) return left.error();
     done.insert(done.end(), lines.begin(), lines.end());
     done.push_back(

@@ -179,7 +179,7 @@ std::string mark_of_plan(const RemoteOptions& options, const InventoryNode& node
   const InventoryTarget target = target_of(options);
   const Value risks = Value::list({target.setup, target.start, target.stop, target.kill, target.teardown,
                                    target.data_directory, target.takes_over, node.settable_clock});
-  return shell_quoted(fmt::format("{}/bin/agreed-{:016x}", fill_in(options.inventory.state, node), risks.hash()));
+  return shell_word(fmt::format("{}/bin/agreed-{:016x}", fill_in(options.inventory.state, node), risks.hash()));
 }
 
 Result<bool> has_run_before(const RemoteOptions& options) {
@@ -192,7 +192,7 @@ Result<bool> has_run_before(const RemoteOptions& options) {
     const std::string lock =
         target_of(options).takes_over ? "" : fill_in(options.inventory.state + "/bin/{node}.lock", entry);
     const auto said = node.link.shell(
-        fmt::format("[ -e {} ] || [ -e {} ] || echo first", mark_of_plan(options, entry), shell_quoted(lock)));
+        fmt::format("[ -e {} ] || [ -e {} ] || echo first", mark_of_plan(options, entry), shell_word(lock)));
     if (!said) return said.error();
     if (!said.value().empty()) all = false;
     return {};

@@ -96,7 +96,7 @@ class RemoteMachines final : public Machines {
     std::string script = "exec";
     const auto command = as_user(spec.user, with_uploads(spec.command, uploads_[spec.name]));
     for (const std::string& word : within(spec.working_directory, spec.environment, command))
-      script += " " + shell_quoted(word);
+      script += " " + shell_word(word);
     return output_of_script(node_of(spec.name), script, "setup");
   }
   bool keeps_data() const override { return !nodes_.empty() && !target_.start.empty() && !target_.takes_over; }

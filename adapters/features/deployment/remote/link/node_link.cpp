@@ -45,12 +45,6 @@ std::string last_line(std::string text) {
 
 }  // namespace
 
-std::string shell_quoted(const std::string& text) {
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
-}
-
 Result<AgentProgram> agent_at(const fs::path& file) {
   const std::string bytes = read_bytes(file).value_or("");
   if (bytes.empty()) {
@@ -207,7 +201,7 @@ Result<void> NodeLink::reach() {
 // The output; a status other than 0 is an error of the node, which another try would not change.
 Result<std::string> NodeLink::run(const std::string& command, std::string_view input) {
   const std::string begins = "faultline-begins\n";  // behind what the shell's profile prints
-  auto done = session_->run("sh -c " + shell_quoted("echo faultline-begins; " + command), sweep_limit, input);
+  auto done = session_->run("sh -c " + shell_word("echo faultline-begins; " + command), sweep_limit, input);
   if (!done) return done.error();
   const std::size_t at = done.value().output.find(begins);
   if (done.value().status == 0 && at != std::string::npos) return done.value().output.substr(at + begins.size());
@@ -245,18 +239,18 @@ Result<void> NodeLink::send_program(const fs::path& local, const std::string& th
   return without_value(run(
       fmt::format(
           R"(p={0}.$$.part; cat >"$p" && chmod 755 "$p" && mv -f "$p" {0} || {{ rm -f "$p"; cat >/dev/null; exit 1; }})",
-          shell_quoted(there)),
+          shell_word(there)),
       read_bytes(local).value_or("")));
 }
 
 std::string NodeLink::agent_command(const std::string& arguments) const {
-  return (options_.node.sudo ? "exec sudo -n -- " : "exec ") + shell_quoted(agent_path_) + " " + arguments;
+  return (options_.node.sudo ? "exec sudo -n -- " : "exec ") + shell_word(agent_path_) + " " + arguments;
 }
 
 // Uploads unless it is there already. What is there is trusted by its checksum only.
 Result<std::string> NodeLink::place(const fs::path& local, const std::string& checksum, const std::string& name) {
   const std::string there = state_ + "/bin/" + name + "-" + checksum.substr(0, shown_digits);
-  const auto look = [&] { return run(shell_quoted(agent_path_) + " checksum " + shell_quoted(there)); };
+  const auto look = [&] { return run(shell_word(agent_path_) + " checksum " + shell_word(there)); };
   const auto is_it = [&](const Result<std::string>& found) {
     return found.ok() && found.value().starts_with(checksum);
   };
@@ -277,8 +271,8 @@ Result<std::vector<Swept>> NodeLink::ready_node() {
       R"sh(pwd; umask 022; mkdir -p {0}/bin && cd {0} && pwd || exit 1; p=$(uname -sm); echo "$p"; )sh"
       R"sh(case $p in ''|*{1}) ;; *) exit 0; esac; [ "$({2} checksum {2} 2>/dev/null)" = {3} ] || exit 0; )sh"
       R"sh(echo ready; exec {4}"$PWD"/{2} sweep --state "$PWD" --node {5})sh",
-      shell_quoted(options_.state), shell_quoted(platform_of_program(options_.agent.file)), agent,
-      options_.agent.checksum, options_.node.sudo ? "sudo -n -- " : "", shell_quoted(options_.node.name));
+      shell_word(options_.state), shell_word(platform_of_program(options_.agent.file)), agent, options_.agent.checksum,
+      options_.node.sudo ? "sudo -n -- " : "", shell_word(options_.node.name));
   for (const bool last : {false, true}) {
     auto said = run(script);
     if (!said) return said.error();
@@ -300,8 +294,8 @@ Result<std::vector<Swept>> NodeLink::ready_node() {
     if (last) break;
     if (auto sent = send_program(options_.agent.file, agent_path_); !sent) return sent.error();
   }
-  if (run("test -x " + shell_quoted(agent_path_))) return wrong_checksum(agent_path_, options_.agent.file);
-  (void)run(fmt::format("rm -f {0}; rmdir {1}/bin {1}", shell_quoted(agent_path_), shell_quoted(state_))).ok();
+  if (run("test -x " + shell_word(agent_path_))) return wrong_checksum(agent_path_, options_.agent.file);
+  (void)run(fmt::format("rm -f {0}; rmdir {1}/bin {1}", shell_word(agent_path_), shell_word(state_))).ok();
   return Error::bad_input("programs cannot be executed in " + state_ + ", which may be mounted noexec",
                           "name another directory as `state` in an --inventory, such as \"/var/tmp/faultline\"");
 }
@@ -332,8 +326,8 @@ Result<void> NodeLink::open_relay(bool start) {
   std::vector<std::string> words = keeper_arguments("relay");
   words.insert(words.end(), {"--harness-boot", boot_id(), "--set-clock", options_.node.settable_clock ? "yes" : "no",
                              "--start", start ? "yes" : "no"});
-  std::ranges::transform(words, words.begin(), shell_quoted);
-  auto channel = session_->open("sh -c " + shell_quoted("echo; " + agent_command(join(words, " "))));
+  std::ranges::transform(words, words.begin(), shell_word);
+  auto channel = session_->open("sh -c " + shell_word("echo; " + agent_command(join(words, " "))));
   if (!channel) return channel.error();
   channel_.emplace(std::move(channel).value());
   return {};
@@ -435,7 +429,7 @@ Result<void> NodeLink::fetch(const std::string& folder, const std::vector<std::s
 Result<Swept> NodeLink::run_on_folder(const std::string& verb, const std::string& folder) {
   return in_thread<Result<Swept>>([&]() -> Result<Swept> {
     if (auto reached = reach(); !reached) return named(reached.error());
-    auto healed = run(agent_command(verb + " --folder " + shell_quoted(folder)));
+    auto healed = run(agent_command(verb + " --folder " + shell_word(folder)));
     if (!healed) return named(healed.error());
     const auto all = parse_swept(healed.value());
     return all.empty() ? Swept{} : all.front();

@@ -42,8 +42,6 @@ std::string masked(std::string text, const std::vector<std::string>& secrets);
 
 // With what ~/.ssh/config says where the inventory is silent.
 Result<InventoryNode> with_ssh_config(InventoryNode node);
-// A word of a command line for /bin/sh.
-std::string shell_quoted(const std::string& text);
 
 // The agent program of this build, and its checksum.
 struct AgentProgram {

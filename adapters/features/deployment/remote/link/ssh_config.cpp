@@ -99,13 +99,13 @@ std::string with_literal_percents(const std::string& command) {
 // Each hop is the ProxyCommand of the next. With -J, ssh would not pass BatchMode on, and could prompt.
 std::string jump_command(const std::vector<std::string>& hops, const std::string& config, const ssh::Address& to) {
   const std::string start =
-      "ssh -F " + shell_quoted(config) + " -o BatchMode=yes -o LogLevel=info -o ServerAliveInterval=2";
+      "ssh -F " + shell_word(config) + " -o BatchMode=yes -o LogLevel=info -o ServerAliveInterval=2";
   std::string command, route;
   for (const std::string& hop : hops) {
-    command = fmt::format("{}{} {}", start, route, shell_quoted(hop.starts_with("ssh://") ? hop : "ssh://" + hop));
-    route = " -o " + shell_quoted("ProxyCommand=" + with_literal_percents(command) + " -W '[%h]:%p'");
+    command = fmt::format("{}{} {}", start, route, shell_word(hop.starts_with("ssh://") ? hop : "ssh://" + hop));
+    route = " -o " + shell_word("ProxyCommand=" + with_literal_percents(command) + " -W '[%h]:%p'");
   }
-  return command + " -W " + shell_quoted(fmt::format("[{}]:{}", to.host, to.port));
+  return command + " -W " + shell_word(fmt::format("[{}]:{}", to.host, to.port));
 }
 
 void set_route(ssh::Address& to, SshSettings& settings, const std::string& config) {

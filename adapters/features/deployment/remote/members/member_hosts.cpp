@@ -55,7 +55,7 @@ Result<std::vector<InventoryNode>> nodes_for(const std::vector<RunningMember>& m
 std::set<std::string> resolve_peers_on(NodeLink& link, const std::vector<RunningMember>& members) {
   std::string names;
   for (const RunningMember& member : members) {
-    for (const Endpoint& peer : member.peers) names += " " + shell_quoted(peer.host);
+    for (const Endpoint& peer : member.peers) names += " " + shell_word(peer.host);
   }
   if (names.empty()) return {};
   const auto lines = link.shell("getent ahosts --" + names + " | cut -d' ' -f1");
@@ -328,7 +328,7 @@ class ReachedHosts final : public MemberHosts {
   Result<void> remove_agent(RemoteNode& node) const {
     return without_value(node.link.shell(fmt::format(
         R"sh(s={}; [ "$(ls -A "$s")" != bin ] || {{ rm -f "$s"/bin/faultline-agent-*; rmdir "$s/bin" "$s"; }}; :)sh",
-        shell_quoted(fill_in(options_.remote.inventory.state, node.link.node())))));
+        shell_word(fill_in(options_.remote.inventory.state, node.link.node())))));
   }
 
   MemberHostsOptions options_;
