@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <numeric>
 
+#include "consistency.hpp"
 #include "models/delete_answers.hpp"
 #include "models/kv_register.hpp"
 #include "models/set_answers.hpp"
@@ -11,6 +12,7 @@
 #include "proof/judged_model.hpp"
 #include "register/prices/refuter.hpp"
 #include "txn/excerpt.hpp"
+#include "weak/weak.hpp"
 
 namespace faultline::stored {
 namespace {
@@ -43,6 +45,8 @@ class CertificateUpgrade {
     auto result = verify_(history_, stored_);
     if (has_outcome(result, rejected) && stored_.model == mvcc_model && stored_.has_partial_causes && is_valid())
       return with_causes().value_or(result);
+    if (has_outcome(result, rejected) && stored_.isolation && has_weaker_levels(stored_.model))
+      return with_new_proofs().value_or(result);
     if (stored_.mvcc || stored_.isolation) return result;
     if (has_outcome(result, not_confirmed) && !is_valid() && !is_stopped()) return with_prices().value_or(result);
     if (has_outcome(result, rejected)) result = with_answers().value_or(result);
@@ -79,6 +83,26 @@ class CertificateUpgrade {
     auto result = verify_(history_, upgraded);
     if (result) result.value().reason += " (version 1 leaves causes open, so they were searched for anew)";
     return result;
+  }
+
+  // A proof of a weaker level may hold only if a timeout ends a session, as it once did. One of `regular` may have taken a
+  // cas for a source where only another write can be one.
+  [[nodiscard]] Upgraded with_new_proofs() const {
+    const Isolation& claim = *stored_.isolation;
+    CheckOptions meaning = meaning_of(stored_, options_);
+    meaning.consistency = claim.asked;
+    const auto accesses = weak::Accesses::of(history_, stored_.model, meaning).value();
+    const auto is_conditional = [](const auto& access) { return access.reads != none && access.writes != none; };
+    const bool may_trust_cas =
+        claim.asked == "regular" && is_valid() && std::ranges::any_of(accesses.all, is_conditional);
+    if (!may_trust_cas &&
+        weak::verify(accesses.with_sessions_cut(), claim, stored_.kind, options_).outcome != confirmed)
+      return std::nullopt;
+    Certificate upgraded = stored_;
+    upgraded.isolation = {claim.asked,
+                          weak::decide(accesses, claim.asked, weak::full_effort, [this] { return is_stopped(); })};
+    const auto result = verify_(history_, upgraded);
+    return has_outcome(result, confirmed) ? Upgraded(result) : std::nullopt;
   }
 
   // Version 0.6 counted the changes in the core of a register that is too large to search, and stored no prices.
@@ -153,13 +177,8 @@ class CertificateUpgrade {
     for (KeyProof& proof : upgraded.keys) proof.order.clear();
     std::erase_if(upgraded.keys, [](const KeyProof& proof) { return proof.kind != VerdictKind::invalid; });
     if (!is_valid()) return verify_(history_, upgraded);
-    const CheckOptions meaning{.initial = stored_.initial,
-                               .failed_cas = stored_.failed_cas,
-                               .nil_read = stored_.nil_read,
-                               .cancelled = options_.stop,
-                               .certify = true,
-                               .explain = false,
-                               .returns = stored_.returns};
+    CheckOptions meaning = meaning_of(stored_, options_);
+    meaning.certify = true;
     const auto renewed = check(history_, stored_.model, meaning);
     if (!renewed || renewed.value().kind != VerdictKind::valid) return std::nullopt;
     upgraded.keys = make_certificate(history_, renewed.value(), meaning).keys;

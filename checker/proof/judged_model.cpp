@@ -63,4 +63,13 @@ JudgedModel judged_model(const GivenModel& given, const History& history) {
   return model;
 }
 
+CheckOptions meaning_of(const Certificate& certificate, const VerifyOptions& options) {
+  return {.initial = certificate.initial,
+          .failed_cas = certificate.failed_cas,
+          .nil_read = certificate.nil_read,
+          .cancelled = options.stop,
+          .explain = false,
+          .returns = certificate.returns};
+}
+
 }  // namespace faultline

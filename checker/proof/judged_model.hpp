@@ -36,4 +36,7 @@ Result<JudgedModel> judged_model(const Certificate& certificate, const History& 
 // The same for a model that is given.
 JudgedModel judged_model(const GivenModel& given, const History& history);
 
+// The options that give a history the meaning that it had for this certificate.
+CheckOptions meaning_of(const Certificate& certificate, const VerifyOptions& options);
+
 }  // namespace faultline

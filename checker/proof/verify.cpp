@@ -488,7 +488,7 @@ Result<Verification> verify_claim(const History& history, const Certificate& cla
   if (claim.mvcc && claim.model == mvcc_model) return mvcc::verifier::verify(history, *claim.mvcc, claim.kind, options);
   if (claim.isolation &&
       (has_weaker_levels(claim.model) || weak::has_updates(claim.model) || weak::has_messages(claim.model)))
-    return weak::verify_stored(history, claim, options);
+    return weak::verify(history, claim.model, meaning_of(claim, options), *claim.isolation, claim.kind, options);
   if (claim.isolation && claim.model == transactions_model)
     return txn::verifier::verify(history, *claim.isolation, claim.kind, claim.initial, /*all=*/true, options);
   return verify_orders(history, claim, options, given);

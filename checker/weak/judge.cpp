@@ -34,8 +34,6 @@ bool shows_something(const Accesses& accesses) {
   });
 }
 
-constexpr std::uint64_t full_effort = 2'000'000;
-
 std::string why_undecided(const Accesses& accesses, const CheckOptions& options) {
   if (accesses.is_ambiguous)
     return "Undecided: texts can be divided into appends in several ways. Append texts of which none ends in another.";
@@ -162,33 +160,6 @@ Result<Verdict> judge(const History& history, std::string_view model, const Chec
     verdict.reason = "Nothing was tested: no key was both written and read.";
   }
   return verdict;
-}
-
-Result<Verification> verify_stored(const History& history, const Certificate& certificate,
-                                   const VerifyOptions& options) {
-  const Isolation& claim = *certificate.isolation;
-  const CheckOptions meaning{.initial = certificate.initial,
-                             .failed_cas = certificate.failed_cas,
-                             .nil_read = certificate.nil_read,
-                             .cancelled = options.stop,
-                             .explain = false,
-                             .returns = certificate.returns,
-                             .consistency = claim.asked};
-  auto result = verify(history, certificate.model, meaning, claim, certificate.kind, options);
-  if (!result || result.value().outcome != Verification::Outcome::rejected || has_updates(certificate.model) ||
-      has_messages(certificate.model))
-    return result;
-  const Accesses accesses = Accesses::of(history, certificate.model, meaning).value();
-  // A proof of `regular` may have taken a cas for a source where only another write can be one.
-  const auto is_conditional = [](const Accesses::Access& one) { return one.reads != none && one.writes != none; };
-  const bool may_trust_cas = claim.asked == "regular" && certificate.kind == VerdictKind::valid &&
-                             std::ranges::any_of(accesses.all, is_conditional);
-  if (!may_trust_cas && verify(accesses.with_sessions_cut(), claim, certificate.kind, options).outcome !=
-                            Verification::Outcome::confirmed)
-    return result;
-  const Isolation renewed{claim.asked, decide(accesses, claim.asked, full_effort, stop_of(meaning))};
-  const Verification again = verify(accesses, renewed, certificate.kind, options);
-  return again.outcome == Verification::Outcome::confirmed ? again : result;
 }
 
 }  // namespace weak

@@ -22,6 +22,7 @@ Result<Decision> decide_echo(const History& history);
 
 // See check(). REQUIRES: has_weaker_levels(model), has_updates(model) or has_messages(model).
 Result<Verdict> judge(const History& history, std::string_view model, const CheckOptions& options);
+inline constexpr std::uint64_t full_effort = 2'000'000;
 // Empty: undecided. `effort`: how many operations it may look at while it tries sources.
 std::vector<LevelProof> decide(const Accesses& accesses, std::string_view level, std::uint64_t effort,
                                const std::function<bool()>& stop);
@@ -29,10 +30,6 @@ LevelProof decide_regular(const Accesses& accesses);
 Result<Verification> verify(const History& history, std::string_view model, const CheckOptions& meaning,
                             const Isolation& proofs, VerdictKind kind, const VerifyOptions& options);
 Verification verify(const Accesses& accesses, const Isolation& proofs, VerdictKind kind, const VerifyOptions& options);
-// As verify(), for a stored certificate. One that was written when a timeout ended a session may have a proof that only
-// holds under that rule. It is confirmed if a new proof of its verdict is found, and verified.
-Result<Verification> verify_stored(const History& history, const Certificate& certificate,
-                                   const VerifyOptions& options);
 // The anomaly that the proofs refute the level with. REQUIRES: they do.
 Anomaly tell(const Accesses& accesses, const Isolation& claim);
 // A change that failed, and would have written or added the value to the read's key; none if there is none.
