@@ -59,6 +59,17 @@ bool shares_lag_with_snapshots(const SuiteCase& one, const SuiteCases& cases) {
          });
 }
 
+bool leaves_follower_behind_snapshot(const FoundProblem& problem) {
+  return problem.test != nullptr && problem.test->proves == suite::Basic::snapshots &&
+         problem.incident->harm == suite::Harm::lag;
+}
+
+// A case that can be played with rare snapshots is played so again, which tells whether they were the cause.
+bool may_come_from_snapshot(const SuiteCase& one, const Incident& incident) {
+  return incident.circumstance == Incident::Circumstance::snapshots ||
+         (incident.harm == suite::Harm::stall && one.rare_snapshots.empty());
+}
+
 void add_incidents(FoundProblem& problem, const SuiteCase& one) {
   for (const Incident& incident : one.incidents) {
     if (is_beside_story(incident) || !may_cover(problem, incident)) continue;
@@ -236,7 +247,7 @@ void Problems::block_by_later_tests(const std::vector<const SuiteCase*>& cases) 
 void Problems::add_failures_of_other_kinds(const std::vector<const SuiteCase*>& cases) {
   for (const SuiteCase* one : cases) {
     const suite::Test* test = suite::find_test(one->test).value();
-    const FoundProblem* same = problem_with(one->main_incident());
+    const FoundProblem* same = problem_with(*one, one->main_incident());
     if (same == nullptr || same->test == test) {
       add_failure(*test, *one);
       continue;
@@ -300,15 +311,13 @@ void Problems::add_failure(const suite::Test& test, const SuiteCase& one) {
   add_incidents(problem, one);
 }
 
-const FoundProblem* Problems::problem_with(const Incident& incident) const {
+const FoundProblem* Problems::problem_with(const SuiteCase& one, const Incident& incident) const {
   const FoundProblem* basic = is_of_final_restart(incident) ? failure_of(suite::Basic::restart) : nullptr;
   if (basic == nullptr && incident.circumstance == Incident::Circumstance::power_loss)
     basic = failure_of(suite::Basic::power_loss);
   // A majority that needs a follower which is behind serves nothing.
-  if (const FoundProblem* snapshots = failure_of(suite::Basic::snapshots);
-      incident.circumstance == Incident::Circumstance::snapshots && snapshots != nullptr &&
-      snapshots->incident->harm == suite::Harm::lag)
-    basic = snapshots;
+  const auto lag = std::ranges::find_if(problems_, leaves_follower_behind_snapshot);
+  if (lag != problems_.end() && may_come_from_snapshot(one, incident)) basic = &*lag;
   if (basic != nullptr && may_cover(*basic, incident)) return basic;
   const auto same = std::ranges::find_if(problems_, [&](const FoundProblem& problem) {
     // Restarts that are known to be broken are avoided, so they cannot be behind the harm of another case.
@@ -335,7 +344,7 @@ void Problems::add_unexplained(const SuiteCase& one) {
     const auto own = std::ranges::find(problems_, suite::find_test(one.test).value(), &FoundProblem::test);
     if (problem == nullptr && own != problems_.end() && incident->circumstance == Incident::Circumstance::fitting)
       problem = &*own;
-    if (problem == nullptr || !may_cover(*problem, *incident)) problem = problem_with(*incident);
+    if (problem == nullptr || !may_cover(*problem, *incident)) problem = problem_with(one, *incident);
     if (problem == nullptr) {
       problem = &problems_.emplace_back(FoundProblem{nullptr, &one, incident, incident->all_findings});
       if (!is_beside_story(*incident)) add_incidents(problems_.back(), one);

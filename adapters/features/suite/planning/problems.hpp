@@ -42,7 +42,7 @@ class Problems {
   [[nodiscard]] const FoundProblem* failed_premise(const suite::Test& test, const SuiteCase& one) const;
   [[nodiscard]] const FoundProblem* failed_basic(const SuiteCase& one) const;
   [[nodiscard]] bool is_spared(const SuiteCase& one) const;
-  [[nodiscard]] const FoundProblem* problem_with(const Incident& incident) const;
+  [[nodiscard]] const FoundProblem* problem_with(const SuiteCase& one, const Incident& incident) const;
   void add_failure(const suite::Test& test, const SuiteCase& one);
   void add_broken_rule(const BrokenRule& rule, const suite::Test* test, const SuiteCases& cases);
   void block_by_later_tests(const std::vector<const SuiteCase*>& cases);

@@ -59,6 +59,7 @@ struct FakeSuite {
   std::string detector = "diverged", signature = {};
   std::function<std::string(const ComposedEpisode&)> finding_id = [](const auto&) { return "0badc0de"; };
   std::set<std::string> known_ids = {};
+  std::set<std::string> stalling = {};  // The finding of these tests is that a majority serves no write.
   SuiteCases cases = {};
   std::vector<SuiteBatch> batches = {};
   reports::SuiteReport report = {};
@@ -113,9 +114,10 @@ struct FakeSuite {
       if (breaks_rule && played.violations.empty()) break_rule(played, began + 1s);
       if (behaviour == has_no_verdict) played.record.outcome = Outcome::unknown;
       if (behaviour == fails || behaviour == fails_unnoticed || behaviour == fails_at_end) {
-        const Finding finding{.detector = detector,
+        const bool stalls = stalling.contains(episode.test);
+        const Finding finding{.detector = stalls ? "no-failover" : detector,
                               .sentence = "",
-                              .signature = signature,
+                              .signature = stalls ? "" : signature,
                               .time = began + (behaviour == fails_at_end ? 1000s : 1s)};
         played.record.findings.push_back(finding);
         const std::string id = finding_id(episode);

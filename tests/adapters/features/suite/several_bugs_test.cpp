@@ -106,6 +106,23 @@ TEST(SeveralBugs, AFollowerThatStaysBehindInAnyStoryIsLaidToTheSnapshots) {
   EXPECT_FALSE(fake.test("crash-point").is_complete());
 }
 
+TEST(SeveralBugs, AMajorityThatStallsWithAFollowerBehindItsSnapshotIsNoFurtherFinding) {
+  FakeSuite fake{.detector = "diverged", .signature = std::string(lag_signature), .stalling = {"restart"}};
+  fake.finding_id = [](const ComposedEpisode& episode) { return episode.test == "restart" ? "57a11" : "0badc0de"; };
+  const auto system = [](bool has_lag) {
+    return [has_lag](const ComposedEpisode& episode) {
+      if (episode.test == "restart") return Behaviour::fails_early;
+      return has_lag ? fakes::without(suite::Basic::snapshots)(episode) : Behaviour::passes;
+    };
+  };
+  FakeSuite control = fake;
+  EXPECT_EQ(fake.play(system(true)), 1);
+  EXPECT_EQ(fake.problems(), "snapshot-install");
+  EXPECT_NE(fake.test("restart").state(), SuiteState::passed);
+  EXPECT_EQ(control.play(system(false)), 1);
+  EXPECT_EQ(control.problems(), "finding-57a11");
+}
+
 TEST(SeveralBugs, LocalReadsFailEachTestOfReadsThatGetsAStaleOneWithOneProblem) {
   FakeSuite fake{.detector = "stale-read"};
   EXPECT_EQ(fake.play(fakes::without(suite::Basic::reads)), 1);
