@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include "adapters/options/catalogue.hpp"
+#include "next_versions.hpp"
 #include "supplies.hpp"
 
 namespace faultline::cli {
@@ -43,11 +44,10 @@ Result<OptionList> daemon_options(const RunBasis& run, const WorkloadInfo& workl
   const runner::Placement& placement = run.placed.placement;
   const live::TargetFacts& facts = run.system.row->facts;
   if (run.system.description || !placement.is_supervised) return OptionList();
-  if (facts.is_one_server) return OptionList{asked.server_flags};
-  if (!placement.is_this_machine) return OptionList{asked.server_flags, asked.upgrade_to};
-  const auto binary = with_whole_paths(asked.binary), upgrades = with_whole_paths(asked.upgrade_to);
-  if (!binary || !upgrades) return binary ? upgrades.error() : binary.error();
-  OptionList options{asked.server_flags, binary.value(), upgrades.value()};
+  if (facts.is_one_server || !placement.is_this_machine) return OptionList{asked.server_flags};
+  const auto binary = with_whole_paths(asked.binary);
+  if (!binary) return binary.error();
+  OptionList options{asked.server_flags, binary.value()};
   if (facts.name == maelstrom_row.facts.name) options.push_back(asked.maelstrom);
   // With etcd's defaults, a short run never sends a snapshot. The workload mvcc has settings of its own for that.
   if (facts.name == "etcd" && !asked.server_flags.is_given() && workload.name != "mvcc")
@@ -99,6 +99,21 @@ Result<void> check_offered(const RunBasis& run, const Option& option, std::strin
       "it has: " + join(offered, ", "));
 }
 
+Result<OptionList> upgrade_options(const RunBasis& run) {
+  const Request& asked = run.asked;
+  std::vector<std::string> programs = asked.upgrade_to();
+  if (const auto& described = run.system.description) {
+    std::ranges::transform(programs, programs.begin(), path_of_program);
+    if (!programs.empty()) return OptionList{asked.upgrade_to.with(programs), asked.rollback};
+    return described->node.versions.size() > 1 ? OptionList{asked.rollback} : OptionList();
+  }
+  const runner::Placement& placement = run.placed.placement;
+  if (programs.empty() || !placement.is_supervised || run.system.row->facts.is_one_server) return OptionList();
+  const auto next = placement.is_this_machine ? with_whole_paths(asked.upgrade_to) : Result<Option>(asked.upgrade_to);
+  if (!next) return next.error();
+  return OptionList{next.value(), asked.rollback};
+}
+
 Result<ChosenCluster> resolve_cluster(const RunBasis& run, const WorkloadInfo& workload, const SampledMvcc& mvcc) {
   const Request& asked = run.asked;
   const live::TargetFacts& facts = run.system.row->facts;
@@ -123,7 +138,7 @@ Result<ChosenCluster> resolve_cluster(const RunBasis& run, const WorkloadInfo& w
   auto options = daemon_options(run, workload, preset);
   if (!options) return options.error();
   OptionList& all = options.value();
-  all.insert(all.end(), {nodes, reads, asked.fsync, asked.rollback, asked.deterministic, asked.seed,
+  all.insert(all.end(), {nodes, reads, asked.fsync, asked.deterministic, asked.seed,
                          first_of(asked.recovers_within, defaults.value().recovers_within)});
   if (is_supervised)
     all.insert(all.end(), {asked.network, first_of(asked.gomaxprocs, preset.gomaxprocs), asked.fails_over_within});

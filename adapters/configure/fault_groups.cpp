@@ -72,6 +72,14 @@ const char* usually_required(const RunBasis& run) {
   return run.asked.nemesis.is_given() && !run.has_preset() ? "groups" : "none";
 }
 
+// Without --nemesis, a described system plays the test of an upgrade. A run without any fault examines the programs, as
+// `doctor` and the suite do first.
+bool can_upgrade(const RunBasis& run, const Names& groups) {
+  const bool are_groups_final =
+      run.schedule == nullptr && !run.has_preset() && (run.asked.nemesis.is_given() || !run.system.description);
+  return !are_groups_final || groups.empty() || std::ranges::contains(groups, "upgrade");
+}
+
 }  // namespace
 
 Result<FaultGroups> resolve_fault_groups(const RunBasis& run, const runner::RunConfig& so_far, const Request& defaults,
@@ -90,13 +98,6 @@ Result<FaultGroups> resolve_fault_groups(const RunBasis& run, const runner::RunC
   const auto names = system.description ? described_groups(run, so_far, usual) : built_in_groups(asked, usual);
   if (!names) return names.error();
 
-  // Without --nemesis, a described system plays the test of an upgrade. A run without any fault only starts its nodes.
-  const bool has_final_groups =
-      run.schedule == nullptr && !run.has_preset() && (asked.nemesis.is_given() || !system.description);
-  if (asked.upgrade_to.is_given() && has_final_groups && !usual.empty() && !std::ranges::contains(usual, "upgrade"))
-    return Error::bad_input("--upgrade-to has no effect: upgrade is not among the faults of this run",
-                            "add upgrade to --nemesis");
-
   FaultGroups groups{.names = names.value(), .are_default = !named.is_given(), .keys = asked.fault_keys};
   const bool has_own_choice = asked.nemesis.is_given() || run.schedule != nullptr || run.has_preset();
   if (!has_own_choice && !is_supervised && !run.placed.runs_commands)
@@ -110,6 +111,13 @@ Result<FaultGroups> resolve_fault_groups(const RunBasis& run, const runner::RunC
     groups.keys["power.mechanism"] = "image";
   groups.options = {groups.names.empty() ? asked.nemesis.with("none") : asked.nemesis.with(groups.names), asked.mark,
                     first_of(asked.require_faults, asked.require_faults.with(usually_required(run)))};
+  const auto of_upgrades = can_upgrade(run, usual) ? upgrade_options(run) : OptionList();
+  if (!of_upgrades) return of_upgrades.error();
+  groups.options.append_range(of_upgrades.value());
+  // Whether a stored schedule has a rollback was decided when it was made.
+  if (run.schedule != nullptr && of_upgrades.value().empty() &&
+      (!asked.schedule.is_given() || run.has_stored_schedule()))
+    groups.options.push_back(asked.rollback.cleared());
   if (run.schedule != nullptr) groups.options.push_back(asked.prepare_for);
   if (system.description && is_supervised) groups.options.push_back(asked.actions);
   if (asked.mark.is_given() || run.placed.runs_commands) groups.options.push_back(asked.allow_no_effect);

@@ -100,6 +100,8 @@ struct ChosenCluster {
   OptionList options;
 };
 Result<ChosenCluster> resolve_cluster(const RunBasis& run, const WorkloadInfo& workload, const SampledMvcc& mvcc);
+// The options that a run uses if it can upgrade its nodes. Without a next version there are none.
+Result<OptionList> upgrade_options(const RunBasis& run);
 runner::SystemConfig system_config(const Request& stored, const TestedSystem& system, const PlacedNodes& placed);
 
 // --- fault_groups.cpp

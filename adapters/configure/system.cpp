@@ -73,10 +73,7 @@ Result<TestedSystem> described_system(const Request& asked) {
   systems::declare_secrets(system);
   auto parameters = stored_parameters(asked, std::move(values), system);
   if (!parameters) return parameters.error();
-  std::vector<std::string> programs = asked.upgrade_to();
-  std::ranges::transform(programs, programs.begin(), path_of_program);
-  const OptionList options{asked.target, asked.system.is_given() ? asked.system.with(system.file) : asked.system,
-                           programs.empty() ? asked.upgrade_to : asked.upgrade_to.with(programs)};
+  const OptionList options{asked.target, asked.system.is_given() ? asked.system.with(system.file) : asked.system};
   return TestedSystem{&described_row, system.name, asked.target, system, std::move(parameters).value(), options};
 }
 

@@ -33,7 +33,7 @@ Recipe sample_words(const RecipeSpace& space, const Recipe& pinned, Rng& rng) {
 
 Recipe sample_recipe(const RecipeSpace& space, const Recipe& pinned, Rng& rng) {
   constexpr int most_attempts = 200;
-  Recipe possible = composed::in_current_words(pinned);
+  Recipe possible = pinned;
   std::erase_if(possible, [&](const auto& pin) {
     if (pin.first == "call") return !space.contains("call");
     return !composed::is_numeric_part(pin.first) && !composed::has_word(space, pin.first, pin.second);

@@ -130,19 +130,12 @@ bool has_word(const RecipeSpace& space, std::string_view part, const std::string
   return words != space.end() && words->second.contains(word);
 }
 
-Recipe in_current_words(Recipe pinned) {
-  if (!pinned.contains("sequel") || pinned.at("sequel") != "crash-on-return") return pinned;
-  pinned["sequel"] = "none";
-  pinned.insert({{"strike", "kill"}, {"strike-at", "return"}});
-  return pinned;
-}
-
 std::vector<ComposedEpisode> sample_composed(const EpisodeOptions& options, std::size_t count, Experience experience) {
   constexpr int candidates = 2;
   constexpr std::uint64_t early_episodes = 100;
   constexpr std::uint64_t enough_tries = 3;  // of each call; from then on it is struck only beside other parts
   Rng rng = Rng(options.seed).fork("composed episodes");
-  const Recipe pinned = in_current_words(options.recipe);
+  const Recipe& pinned = options.recipe;
   const RecipeSpace space =
       weighed_by_cost(sample_subspace(with_sampled_preload(recipe_space(options), options), pinned, rng), experience);
   const bool can_sweep = pinned.empty() && space.contains("call") &&

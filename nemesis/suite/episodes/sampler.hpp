@@ -13,9 +13,6 @@ inline constexpr std::size_t most_episodes = 5000;
 // allow no fault.
 std::vector<ComposedEpisode> sample_composed(const EpisodeOptions& options, std::size_t count, Experience experience);
 
-// Spells `sequel=crash-on-return` of version 0.2 as the strike that it is.
-Recipe in_current_words(Recipe pinned);
-
 bool has_word(const RecipeSpace& space, std::string_view part, const std::string& word);
 
 }  // namespace faultline::composed

@@ -85,7 +85,7 @@ TEST_F(Resolve, AStoredConfigurationGivesThatConfigurationAgain) {
        "--endpoints http://127.0.0.1:1", "--endpoints http://127.0.0.1:1 --command true --max-outage 4s"},
       {"", "", "--workload set", "--workload lease", "--workload mvcc", "--workload long-fork"},
       {"", "", "--preset hunt", "--nemesis none", "--nemesis pause,kill --set nemesis.pause.interval=2s",
-       "--nemesis clock --clock-skew 5s"},
+       "--nemesis clock --clock-skew 5s", "--nemesis upgrade --upgrade-to /bin/true --rollback"},
       {"", "", "--nodes 5", "--rate 80/s", "--time-limit 1m", "--operation-timeout 8s", "--online"}};
   std::size_t accepted = 0;
   for (std::uint64_t seed = 0; seed < 150; ++seed) {
@@ -101,6 +101,15 @@ TEST_F(Resolve, AStoredConfigurationGivesThatConfigurationAgain) {
     EXPECT_EQ(decisions_of(second.value()), decisions_of(first.value())) << line;
   }
   EXPECT_GT(accepted, 60U);
+}
+
+TEST_F(Resolve, AStoredRunKeepsAnEpisodeOfVersion02AndLosesAnIdleRollback) {
+  std::ofstream(folder_ / "history.jsonl").close();
+  std::ofstream(folder_ / "run.toml")
+      << "seed = 1\nrollback = true\npreset = 'hunt'\nepisode = 'sequel=crash-on-return'\n";
+  const auto stored = Request::parse(*find_verb("run"), {(folder_ / "run.toml").string()}).value();
+  EXPECT_EQ(stored.episode(), (std::vector<std::string>{"sequel=none", "strike=kill", "strike-at=return"}));
+  EXPECT_FALSE(stored.rollback());
 }
 
 TEST_F(Resolve, TheUserBeatsAPresetBeatsTheDescriptionBeatsTheDefault) {
@@ -142,6 +151,8 @@ TEST_F(Resolve, AnOptionThatNoStageUsesIsRefusedByItsName) {
       {"--preset hunt --episode load=burst --episodes 0", "--episode requires --preset and a run that plays episodes"},
       {"--endpoints http://127.0.0.1:1 --gomaxprocs 2", "--gomaxprocs has no effect with --endpoints"},
       {"--nemesis kill --upgrade-to /bin/true", "--upgrade-to has no effect"},
+      {"--nemesis kill --rollback", "--rollback has no effect"},
+      {"--system HERE --rollback", "--rollback has no effect"},
       {"--system HERE --max-clock-drift 0.2", "--max-clock-drift has no effect"},
       {"--target redis --skip-hashkv", "--skip-hashkv applies only to etcd"},
       {"--nemesis kill --clock-skew 5s", "--clock-skew has no effect"}};

@@ -317,7 +317,10 @@ RunSpec without_idle_keys(RunSpec run) {
   if (!has_schedule && !run.options.contains("nemesis")) return run;
   std::vector<std::string> groups = has_schedule ? std::vector<std::string>() : split(run.options.at("nemesis"), ',');
   const bool has_other_faults = !has_schedule && !run.options.contains("preset") && run.options.at("nemesis") != "none";
-  if (has_other_faults && !std::ranges::contains(groups, "upgrade")) run.options.erase("upgrade-to");
+  if (has_other_faults && !std::ranges::contains(groups, "upgrade")) {
+    run.options.erase("upgrade-to");
+    run.options.erase("rollback");
+  }
   if (run.options.contains("actions")) groups.emplace_back("actions");
   std::erase_if(run.options, [&](const auto& option) {
     const std::vector<std::string> parts = split(option.first, '.');

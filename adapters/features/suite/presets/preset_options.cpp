@@ -20,7 +20,7 @@ namespace {
 
 // A hunt pins words that another size or workload could take, so one that this run cannot take is no error.
 void note_impossible_words(const EpisodeOptions& options, const RecipeSpace& space, Progress& console) {
-  for (const auto& [part, word] : composed::in_current_words(options.recipe)) {
+  for (const auto& [part, word] : options.recipe) {
     if (composed::is_numeric_part(part) && (part != "call" || space.contains(part))) continue;
     const auto words = space.find(part);
     if (words != space.end() && words->second.contains(word)) continue;
