@@ -12,6 +12,7 @@
 #include "proof/judged_model.hpp"
 #include "register/prices/refuter.hpp"
 #include "txn/excerpt.hpp"
+#include "weak/updates.hpp"
 #include "weak/weak.hpp"
 
 namespace faultline::stored {
@@ -45,8 +46,9 @@ class CertificateUpgrade {
     auto result = verify_(history_, stored_);
     if (has_outcome(result, rejected) && stored_.model == mvcc_model && stored_.has_partial_causes && is_valid())
       return with_causes().value_or(result);
-    if (has_outcome(result, rejected) && stored_.isolation && has_weaker_levels(stored_.model))
-      return with_new_proofs().value_or(result);
+    const bool is_of_accesses =
+        has_weaker_levels(stored_.model) && !weak::has_updates(stored_.model) && !weak::has_messages(stored_.model);
+    if (has_outcome(result, rejected) && stored_.isolation && is_of_accesses) return with_new_proofs().value_or(result);
     if (stored_.mvcc || stored_.isolation) return result;
     if (has_outcome(result, not_confirmed) && !is_valid() && !is_stopped()) return with_prices().value_or(result);
     if (has_outcome(result, rejected)) result = with_answers().value_or(result);

@@ -29,12 +29,12 @@ std::string how_to_build(const std::filesystem::path& agent) {
   const std::filesystem::path build = agent.parent_path().parent_path();
   std::error_code ignored;
   if (std::filesystem::exists(build / "CMakeCache.txt", ignored))
-    return fmt::format("in the checkout, run: .ci/toolchain cross && cmake --build {} --target {}", shell_word(build),
-                       target);
+    return fmt::format("in the checkout, run: .ci/toolchain cross && cmake --build {} --target {}",
+                       shell_word(build.string()), target);
   return fmt::format(
       "in a checkout of this version, run: .ci/toolchain cross && cmake --preset release && "
       "cmake --build build/release --target {0} && cp build/release/bin/{0} {1}",
-      target, shell_word(agent));
+      target, shell_word(agent.string()));
 }
 
 }  // namespace
