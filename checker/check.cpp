@@ -555,6 +555,7 @@ Result<Verdict> check_fitted(const History& history, const AnyModel& model, cons
     };
   }
   if (given != nullptr && given->find_prefix) view.search_until = given->find_prefix;
+  if (given != nullptr) view.most_changes_shrunk = given->most_changes_shrunk;
   ColumnEngine columns = column_engine(model, history, options);
   return Check(history, rules, std::move(view), at_first(model), std::move(engine).value(), std::move(columns), options)
       .run();

@@ -28,6 +28,8 @@ struct ModelView {
   std::function<std::optional<std::string>(const Items&, const Order&, const Call&)> refusal;
   std::function<bool(const Call&)> observer;
   bool keeps_changes = false;  // Only reads are relaxed; cumulative/cumulative.hpp says why.
+  // A core that keeps more changes stays too long to read, so no search tries to leave out its reads.
+  std::size_t most_changes_shrunk = SIZE_MAX;
 
   [[nodiscard]] BruteForceResult search(const Items& items, std::uint64_t max_steps) const {
     return search_until(items, max_steps, {});

@@ -21,6 +21,8 @@ constexpr std::size_t near_starts = 8;
 // Of a container whose elements repeat, a relaxed operation stays as an open one. That makes a longer core harder to
 // confirm, and no easier to read.
 constexpr std::size_t most_halved = 40;
+constexpr const char* keeps_every_change =
+    "every change is kept, because the state of this model depends on all of them";
 
 // What the operation needs the object to hold, if it is a read or a cas.
 std::optional<Value> needed_value(const Call& call) {
@@ -50,6 +52,10 @@ class Shrinker {
       choice_.kept.push_back(!std::ranges::binary_search(focus_.relaxed_first, item.operation));
     const auto earliest = std::ranges::find(items_, focus_.earliest_start, &Item::operation);
     if (focus_.earliest_start != none) choice_ = starting_at(static_cast<std::uint32_t>(earliest - items_.begin()));
+    if (has_too_many_changes()) {
+      first_doubt_ = keeps_every_change;
+      return result(/*all_tried=*/false);
+    }
     choose_start();
     if (relax_repeated_elements() && kept().size() > most_halved) {
       first_doubt_ = "its elements repeat, so that only many operations together tell them apart";
@@ -177,6 +183,11 @@ class Shrinker {
     return model_.observer({.f = item.call.f, .input = item.call.input, .output = {}, .result_known = false});
   }
 
+  [[nodiscard]] bool has_too_many_changes() const {
+    const auto changes = std::ranges::count_if(items_, [this](const Item& item) { return !may_relax(item); });
+    return std::cmp_greater(changes, model_.most_changes_shrunk);
+  }
+
   // The kept operations that may be relaxed, far from the death first.
   [[nodiscard]] std::vector<std::uint32_t> kept() const {
     std::vector<std::uint32_t> indices;
@@ -278,7 +289,7 @@ class Shrinker {
     for (std::uint32_t i = 0; i < items_.size(); ++i) {
       if (!choice_.kept[i] || items_[i].completed == none) continue;
       if (!may_relax(items_[i])) {
-        if (all_tried) first_doubt_ = "every change is kept, because the state of this model depends on all of them";
+        if (all_tried) first_doubt_ = keeps_every_change;
         all_tried = false;
         continue;
       }

@@ -170,7 +170,7 @@ bool Conversation::has_result(const Call& call) const {
 
 std::string Conversation::step_request(const State& state, const Call& call) const {
   return fmt::format(R"("ask":"step",{},{}"state":{})", call_members(call, has_result(call), declaration_.values),
-                     is_merging_ ? R"("merge":true,)" : "", state->json);
+                     is_merging() ? R"("merge":true,)" : "", state->json);
 }
 
 // An open operation ends after all others, so that a program can compare it like any other.
@@ -193,7 +193,9 @@ std::string Conversation::preview_request(const Items& items) const {
 }
 
 std::vector<bool> Conversation::preview(const Items& items) {
-  const Value answer = ask(preview_request(items), {"skip"});
+  const std::string request = preview_request(items);
+  const std::uint64_t hash = std::hash<std::string>{}(request) | 1U;
+  const Value answer = ask(request, {"skip"});
   const Value& skipped = answer.get("skip");
   const char* const remedy = R"(list the "id" of each operation of the type info that no legal order needs)";
   if (!skipped.is_null() && !skipped.is_list()) reject(R"("skip" is not a list)", remedy);
@@ -205,7 +207,7 @@ std::vector<bool> Conversation::preview(const Items& items) {
       reject(fmt::format("it skips {}, which is no operation of the type info", clip(id.to_string(), 60)), remedy);
     is_skipped[position] = true;
   }
-  is_merging_ = true;
+  preview_hash_ = hash;
   return is_skipped;
 }
 

@@ -66,8 +66,10 @@ class Conversation {
   // Tells the program the operations of a search, and returns for each whether the search may skip it. The steps until
   // end_preview() ask for merged states.
   std::vector<bool> preview(const Items& items);
-  void end_preview() { is_merging_ = false; }
-  [[nodiscard]] bool is_merging() const { return is_merging_; }
+  void end_preview() { preview_hash_ = 0; }
+  // It is the same for previews of equal operations, and 0 while no state is merged.
+  [[nodiscard]] std::uint64_t preview_hash() const { return preview_hash_; }
+  [[nodiscard]] bool is_merging() const { return preview_hash_ != 0; }
   // One block of operations, whose numbers begin at `first`.
   std::vector<ProposedCall> propose(std::uint64_t seed, std::uint64_t first);
   // The result of each declared property, in the order of their names.
@@ -89,7 +91,7 @@ class Conversation {
 
   ModelChannel& channel_;
   std::int64_t id_ = 0;
-  bool is_merging_ = false;
+  std::uint64_t preview_hash_ = 0;
   std::string request_, answer_;  // The latest lines, for error messages.
   Declaration declaration_;
 };

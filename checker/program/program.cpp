@@ -73,6 +73,8 @@ GivenModel model_of(const std::shared_ptr<program::ProgramRules>& rules, std::st
   const auto orders = std::make_shared<program::OrderSearch>(rules);
   given.search = std::bind_front(&program::OrderSearch::run, orders);
   if (!rules->declaration().wants_preview) return given;
+  // Each attempt at a smaller core has its own preview, and so asks every step again.
+  given.most_changes_shrunk = 300;
   given.find_prefix = std::bind_front(&program::OrderSearch::longest_prefix, orders);
   given.confirm_core = [rules, model, &has_merged](const Items& core, std::uint64_t max_steps, const Stop& stop) {
     program::CoreSearch search = program::sweep_core(core, *rules, model, max_steps, stop);
@@ -167,9 +169,8 @@ Result<VerifiedVerdict> check_with_program(const History& history, ModelChannel&
     GivenModel model = model_of(rules, options.engine, has_merged);
     if (model.confirm_core) model.confirm_core = blaming_the_program(model.confirm_core);
     const auto start_verifying = [&](const Verdict& verdict) {
-      rules->start_verifying([&] {
-        if (verdict.kind == VerdictKind::valid) (void)verify_with(model, history, verdict, options, {}).ok();
-      });
+      rules->start_verifying(program::ProgramRules::Rehearsal::asks_little,
+                             [&] { (void)verify_with(model, history, verdict, options, {}).ok(); });
     };
     auto checked = check_and_verify_with(model, history, std::move(of_search), wants_certificate, start_verifying);
     if (checked && model.confirm_core && checked.value().verdict.kind == VerdictKind::invalid &&
@@ -197,7 +198,8 @@ Result<Verification> verify_with_program(const History& history, const Certifica
     bool has_merged = false;
     const GivenModel model = model_of(rules, unlimited.engine, has_merged);
     // The first pass only collects the answers that those of the second are compared with.
-    rules->start_verifying([&] { (void)verify_with(model, history, certificate, {}).ok(); });
+    rules->start_verifying(program::ProgramRules::Rehearsal::asks_all,
+                           [&] { (void)verify_with(model, history, certificate, {}).ok(); });
     auto verification = verify_with(model, history, certificate, {});
     if (verification && has_merged && verification.value().outcome == Verification::Outcome::confirmed)
       verification.value().reason += fmt::format("; {}", rests_on_merging);

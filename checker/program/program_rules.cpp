@@ -14,6 +14,8 @@ namespace {
 
 constexpr std::size_t longest_described = 240;
 
+struct RehearsalEnded {};
+
 std::string described(const Value& value) { return clip(value.to_string(), longest_described); }
 
 }  // namespace
@@ -49,28 +51,23 @@ std::uint64_t ProgramRules::share_of(std::uint64_t memory_limit) {
   return std::min(most, memory_limit / 4);
 }
 
-void ProgramRules::start_verifying(const std::function<void()>& rehearse) {
-  is_rehearsing_ = true;
-  rehearse();
-  is_rehearsing_ = false;
+void ProgramRules::start_verifying(Rehearsal kind, const std::function<void()>& rehearse) {
+  rehearsal_ = kind;
+  try {
+    rehearse();
+  } catch (const RehearsalEnded&) {  // NOLINT(bugprone-empty-catch): the later requests are sent one by one.
+  }
+  rehearsal_.reset();
   is_verifying_ = true;
-  answers_.clear();
-  answer_bytes_ = 0;
+  unmerged_ = merged_ = {};
   conversation_.restart();
 }
 
 std::vector<bool> ProgramRules::start_merging(const Items& items) {
   if (is_overdue(options_)) throw Overdue();
   std::vector<bool> is_skipped = conversation_.preview(items);
-  set_aside_ = std::exchange(answers_, {});
-  set_aside_bytes_ = std::exchange(answer_bytes_, 0);
+  if (std::exchange(preview_of_merged_, conversation_.preview_hash()) != conversation_.preview_hash()) merged_ = {};
   return is_skipped;
-}
-
-void ProgramRules::stop_merging() {
-  conversation_.end_preview();
-  answers_ = std::exchange(set_aside_, {});
-  answer_bytes_ = std::exchange(set_aside_bytes_, 0);
 }
 
 // The name is the declared one, which outlives the history's. The result of a write is not part of the request.
@@ -95,36 +92,55 @@ void ProgramRules::compare_with_earlier(const Request& request, std::uint64_t qu
   }
 }
 
+const Transition* ProgramRules::known_answer(const Request& request) const {
+  const auto& known = answers().by_request;
+  if (const auto same = known.find(request); same != known.end()) return &same->second;
+  if (asks_each_result() || !request.call.result_known) return nullptr;
+  const auto general = known.find(request.without_result());
+  return general != known.end() && general->second.result ? &general->second : nullptr;
+}
+
+void ProgramRules::foresee(const Request& request, bool is_known) const {
+  constexpr std::uint64_t least_asked = 100, steps_per_asked = 8;
+  ++rehearsed_;
+  asked_in_rehearsal_ += is_known ? 0 : 1;
+  const bool has_room = foreseen_bytes_ < most_bytes_ / 2;
+  const bool has_asked_much = asked_in_rehearsal_ > least_asked + rehearsed_ / steps_per_asked;
+  if (rehearsal_ == Rehearsal::asks_little && (has_asked_much || !has_room)) throw RehearsalEnded();
+  if (!has_room) return;
+  foreseen_[conversation_.preview_hash()].push_back(request);
+  foreseen_bytes_ += sizeof(Request) + request.state->json.size();
+}
+
 void ProgramRules::ask_foreseen() const {
-  constexpr std::size_t batch_size = 128;
+  constexpr std::size_t batch_size = 256;
+  std::deque<Request>& foreseen = foreseen_[conversation_.preview_hash()];
   std::vector<Request> batch;
-  std::unordered_set<Request, RequestHash> batched;
-  for (; !foreseen_.empty() && batch.size() < batch_size; foreseen_.pop_front()) {
-    const Request& next = foreseen_.front();
-    if (!answers_.contains(next) && batched.insert(next).second) batch.push_back(next);
-  }
   std::vector<std::string> lines;
-  lines.reserve(batch.size());
-  for (const Request& request : batch) lines.push_back(conversation_.step_request(request.state, request.call));
+  std::unordered_set<Request, RequestHash> batched;
+  for (; !foreseen.empty() && batch.size() < batch_size; foreseen.pop_front()) {
+    const Request& next = foreseen.front();
+    // The answer to a read usually serves for all of its recorded results.
+    const bool is_general = !asks_each_result() && observer(next.call);
+    if (known_answer(next) != nullptr || !batched.insert(is_general ? next.without_result() : next).second) continue;
+    batch.push_back(next);
+    lines.push_back(conversation_.step_request(next.state, next.call));
+  }
   conversation_.announce(std::move(lines));
   for (const Request& request : batch) ask(request);
 }
 
-Transition ProgramRules::transition_for(const Request& request) const {
-  if (is_rehearsing_ && !conversation_.is_merging() && foreseen_bytes_ < most_bytes_ / 2) {
-    foreseen_.push_back(request);
-    foreseen_bytes_ += sizeof(Request) + request.state->json.size();
+const Transition& ProgramRules::transition_for(const Request& request) const {
+  const Transition* known = known_answer(request);
+  if (rehearsal_) foresee(request, known != nullptr);
+  if (known == nullptr && is_verifying_) {
+    ask_foreseen();
+    known = known_answer(request);
   }
-  if (asks_each_result() && !foreseen_.empty() && !answers_.contains(request)) ask_foreseen();
-  const Request general = request.without_result();
-  if (const auto known = answers_.find(request); known != answers_.end()) return known->second;
-  if (const auto known = answers_.find(general); !asks_each_result() && known != answers_.end() && known->second.result)
-    return known->second;
-
-  return ask(request);
+  return known != nullptr ? *known : ask(request);
 }
 
-Transition ProgramRules::ask(const Request& request) const {
+const Transition& ProgramRules::ask(const Request& request) const {
   const Request general = request.without_result();
   if (is_overdue(options_)) throw Overdue();
   Transition transition = conversation_.step(request.state, request.call);
@@ -134,19 +150,15 @@ Transition ProgramRules::ask(const Request& request) const {
 
   // A parsed result takes several times the bytes of its text.
   constexpr std::uint64_t bytes_per_answer = 256, bytes_per_character = 4;
-  if (answer_bytes_ + set_aside_bytes_ > most_bytes_) {
-    answers_.clear();
-    set_aside_.clear();
-    answer_bytes_ = set_aside_bytes_ = 0;
-  }
-  answer_bytes_ += bytes_per_answer + bytes_per_character * transition.bytes;
-  answers_.insert_or_assign(transition.result && !asks_each_result() ? general : request, transition);
-  return transition;
+  if (unmerged_.bytes + merged_.bytes > most_bytes_) unmerged_ = merged_ = {};
+  answers().bytes += bytes_per_answer + bytes_per_character * transition.bytes;
+  const Request& key = transition.result && !asks_each_result() ? general : request;
+  return answers().by_request.insert_or_assign(key, std::move(transition)).first->second;
 }
 
 // The state after the call, or null if the call is refused or has another result.
 State ProgramRules::outcome_of(const Request& request) const {
-  const Transition transition = transition_for(request);
+  const Transition& transition = transition_for(request);
   const bool has_other_result = request.call.result_known && transition.result &&
                                 !is_recorded_result(*transition.result, request.call.output, declaration().values);
   State next = has_other_result ? nullptr : transition.next;
@@ -186,7 +198,7 @@ std::string ProgramRules::explain(const PlainModel::State& state, const Call& ca
   const std::string where = "in the state " + describe(state);
   if (call.failed) return "failed, but the model performs it " + where;
   const Request request = request_for(state, call);
-  const Transition transition = transition_for(request);
+  const Transition& transition = transition_for(request);
   const std::string seen = request.call.result_known ? "returned " + described(call.output) : "succeeded";
   if (transition.result)
     return fmt::format("{}, but the model returns {} {}", seen, described(*transition.result), where);

@@ -28,12 +28,14 @@ class ProgramRules final : public PlainModel::Rules {
 
   [[nodiscard]] const Declaration& declaration() const { return conversation_.declaration(); }
   // From now on a new process is asked, and about each recorded result by itself.
-  // `rehearse` takes the same steps first, by the old answers, so that the requests can be sent in batches.
-  void start_verifying(const std::function<void()>& rehearse);
+  // `rehearse` takes the same steps first, by the old answers, so that the requests can be sent in batches. With
+  // `asks_little` it ends once many answers are missing, because each of those is then asked for twice.
+  enum class Rehearsal : std::uint8_t { asks_all, asks_little };
+  void start_verifying(Rehearsal kind, const std::function<void()>& rehearse);
   // For Preview (merging.hpp); the result is that of Conversation::preview(). The answers in between hold only for these
-  // items, so they are kept apart from all others, and are compared with none.
+  // items, so they are kept apart from all others until a preview of other items, and are compared with none.
   std::vector<bool> start_merging(const Items& items);
-  void stop_merging();
+  void stop_merging() { conversation_.end_preview(); }
 
   [[nodiscard]] std::span<const FunctionSpec> functions() const override { return functions_; }
   [[nodiscard]] PlainModel::State init() const override { return declaration().initial; }
@@ -58,10 +60,19 @@ class ProgramRules final : public PlainModel::Rules {
     std::size_t operator()(const Request& request) const { return request.hash(); }
   };
 
+  struct Answers {
+    std::unordered_map<Request, Transition, RequestHash> by_request;
+    std::uint64_t bytes = 0;
+  };
+
+  [[nodiscard]] Answers& answers() const { return conversation_.is_merging() ? merged_ : unmerged_; }
+  [[nodiscard]] const Transition* known_answer(const Request& request) const;
   [[nodiscard]] Request request_for(const PlainModel::State& state, const Call& call) const;
   [[nodiscard]] bool asks_each_result() const { return is_verifying_ && !conversation_.is_merging(); }
-  Transition transition_for(const Request& request) const;
-  Transition ask(const Request& request) const;
+  // Each result holds until the next request.
+  const Transition& transition_for(const Request& request) const;
+  const Transition& ask(const Request& request) const;
+  void foresee(const Request& request, bool is_known) const;
   void ask_foreseen() const;
   State outcome_of(const Request& request) const;
   void compare_with_earlier(const Request& request, std::uint64_t question, std::uint64_t answer) const;
@@ -69,13 +80,15 @@ class ProgramRules final : public PlainModel::Rules {
   const CheckOptions& options_;
   const std::uint64_t most_bytes_;  // For the answers, and as much again for the digests.
   std::vector<FunctionSpec> functions_;
-  bool is_rehearsing_ = false, is_verifying_ = false;
+  std::optional<Rehearsal> rehearsal_;
+  bool is_verifying_ = false;
+  std::uint64_t preview_of_merged_ = 0;
   // A model's step is const. What it returns does not depend on these.
   mutable Conversation conversation_;
-  mutable std::unordered_map<Request, Transition, RequestHash> answers_;
-  mutable std::unordered_map<Request, Transition, RequestHash> set_aside_;  // The unmerged answers, while merging.
-  mutable std::uint64_t answer_bytes_ = 0, set_aside_bytes_ = 0, foreseen_bytes_ = 0;
-  mutable std::deque<Request> foreseen_;
+  mutable Answers unmerged_, merged_;
+  // By the hash of their preview, since a merged state may mean nothing after another one.
+  mutable std::unordered_map<std::uint64_t, std::deque<Request>> foreseen_;
+  mutable std::uint64_t foreseen_bytes_ = 0, rehearsed_ = 0, asked_in_rehearsal_ = 0;
   mutable std::unordered_map<std::uint64_t, std::uint64_t> digests_;
 };
 

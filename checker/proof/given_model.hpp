@@ -17,8 +17,9 @@ struct GivenModel {
   PlainModel model;
   // Each takes the place of the usual search, unless it is empty.
   std::function<SearchResult(const Items&, const Budget&)> search = {};
-  CoreSearch find_prefix = {};   // For the explanation.
-  CoreSearch confirm_core = {};  // For the verifier. It may refute a core without naming a prefix.
+  CoreSearch find_prefix = {};                 // For the explanation.
+  CoreSearch confirm_core = {};                // For the verifier. It may refute a core without naming a prefix.
+  std::size_t most_changes_shrunk = SIZE_MAX;  // As in ModelView.
 };
 
 // As check().

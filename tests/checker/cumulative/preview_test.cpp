@@ -192,6 +192,18 @@ TEST(Preview, AViolationAmongTooManyStatesSaysThatItRestsOnTheMerging) {
   EXPECT_NE(verified.reason.find("rests on the model program's merging"), std::string::npos);
 }
 
+TEST(Preview, TheVerifierOfALongCoreWaitsForFewAnswersSingly) {
+  Rng rng(1);
+  auto operations = simulate(text_object(0.3), {.operations = 600, .clients = 4}, rng);
+  const auto is_get = [](const Simulated& operation) { return operation.f == "get"; };
+  std::find_if(operations.begin() + 550, operations.end(), is_get)->result = "nobody wrote this";
+  TextProgram program(Merging::right);
+  const auto checked = check_with_program(recorded(operations, {}), program.channel, {}, false).value();
+  EXPECT_EQ(checked.verdict.kind, VerdictKind::invalid);
+  EXPECT_TRUE(checked.certificate_verified);
+  EXPECT_LT(program.channel.awaited_after_restart, program.channel.requests / 20);
+}
+
 // Two appends overlap, and the one that was invoked later takes effect first if the get returns "b,a,".
 History two_appends_then_get(const Value& seen) {
   History history;
