@@ -4,6 +4,8 @@ released/ has a hunt and a campaign of the store by version 0.1, without their r
 test and a campaign history by commit 0b0b26db. released/unnamed-faults is a campaign of raftd by commit c4b767be.
 released/certificates has histories with their certificates by commit 86842b31, in the formats of c4b767be. prices.counted.json is one
 of them without its prices, as 8f83157c wrote such a core. tests/reports/recorded_facts_test.cpp reads released/verdicts.
+released/0.1 has a simulated run by commit b36a918. released/0.4 has a suite's result, a run with a message log, and a record of data
+that a run left in a store, by commit 296a7b63. released/0.5 has the shards of a suite by commit f10de088. Their paths were replaced.
 """
 import json
 import shutil
@@ -76,3 +78,22 @@ class Released(WithStore):
         self.assertEqual(result['new'], 0, result)
         self.write('tonight/campaign.toml', self.read('matrix.toml') + self.read('0.2/known.toml'))
         self.sh('faultline merge tonight')
+
+    def test_a_simulated_run_of_0_1_gets_its_report(self):
+        self.expect('faultline report 0.1/simulated', 1, 'n1 answers a read from index 7')
+        self.assertIn('partition', self.read('0.1/simulated/report.html'))
+
+    def test_the_result_of_a_suite_of_0_4_says_what_to_play_again(self):
+        listed = json.loads(self.sh('faultline suite --target raft --failed --out 0.4/suite --list --json'))['tests']
+        self.assertEqual([test['name'] for test in listed], ['two-candidates', 'old-leader-read'])
+
+    def test_the_message_log_of_0_4_is_drawn(self):
+        self.expect('faultline report 0.4/maelstrom', 1, 'lacks an update of the element 8')
+        self.assertIn('step-row step-message', self.read('0.4/maelstrom/report.html'))
+        self.sh('rm 0.4/maelstrom/messages.jsonl; faultline report 0.4/maelstrom', 1)
+        self.assertNotIn('step-row step-message', self.read('0.4/maelstrom/report.html'))
+
+    def test_the_shards_of_a_suite_of_0_5_merge(self):
+        self.expect('faultline merge 0.5/shard1 0.5/shard2 --out merged', 1, 'A deposed leader served a stale read')
+        states = {test['name']: test['state'] for test in json.loads(self.read('merged/suite.json'))['tests']}
+        self.assertEqual(states, {'restart': 'passed', 'old-leader-read': 'failed'})

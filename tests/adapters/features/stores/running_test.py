@@ -4,7 +4,7 @@ import json
 import subprocess
 import threading
 
-from as_a_user import AsAUser
+from as_a_user import ROOT, AsAUser
 
 TABLE = '''[client.http]
 read = { request = "GET /{key}", value = "json", absent = 404 }
@@ -93,6 +93,13 @@ class Tables(AsAUser):
         self.expect('faultline doctor --heal', 0, f'removed {left}')
         self.assertEqual(self.store.data, {'/theirs': '1'})
         self.assertNotIn('left behind', json.loads(self.sh('faultline report runs/latest --json'))['versions'])
+
+    def test_doctor_removes_the_keys_that_version_0_4_has_recorded(self):
+        record = (ROOT / 'tests/triage/released/0.4/5kdvxmuh.data').read_text()
+        self.write('state/5kdvxmuh.data', record.replace('/home/user', str(self.folder)).replace('23799', str(self.store.server_port)))
+        self.store.data |= {'/' + key: '1' for key in record.splitlines()[1:]}
+        self.expect('faultline doctor --heal', 0, 'removed keys under faultline-5kdvxmuh-')
+        self.assertEqual(self.store.data, {'/theirs': '1'})
 
     def test_doctor_tries_a_refused_token_once_for_all_runs(self):
         self.store.status_of = lambda method: 401 if method == 'DELETE' else 200
