@@ -4,7 +4,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Quick" AND NOT DEFINED ENV{CXX})
   find_program(CMAKE_CXX_COMPILER NAMES clang++-22 c++)
 endif()
 include(.cmake/FaultlineClang.cmake)
-project(faultline VERSION 0.8.0 LANGUAGES CXX
+project(faultline VERSION 0.9.0 LANGUAGES CXX
         DESCRIPTION "Fault tests for distributed systems, with verdicts that can be checked")
 
 if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
