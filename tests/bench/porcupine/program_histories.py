@@ -1,8 +1,13 @@
-"""Histories of the models in programs/models.go. They are valid by construction, or have one wrong result near the end."""
+"""Histories of the models in programs/models.go and seats.py.
+
+They are valid by construction, or have one wrong result near the end.
+"""
 
 import json
 import random
 from typing import Any
+
+import seats
 
 
 class AppendOnlyList:
@@ -68,10 +73,32 @@ class Semaphore:
         return [("expire", token)] if token else []
 
 
+class Seats:
+    def __init__(self, rng: random.Random) -> None:
+        self.rng = rng
+        self.plan = seats.initial()
+
+    def choose(self, _client: int, number: int) -> tuple[str, int | None]:
+        guest = self.rng.choice([guest for guest in self.plan if guest] or [number])
+        return self.rng.choice([("book", number), ("cancel", guest), ("plan", None)])
+
+    def perform(self, _client: int, f: str, value: Any) -> Any:
+        answer = seats.step(self.plan, {"f": f, "value": value})
+        self.plan = answer.get("state", self.plan)
+        return answer["result"]
+
+    def falsified(self, f: str, result: Any) -> Any:
+        """A plan that shows the first guest of all, or None."""
+        return [1, *result[1:]] if f == "plan" else None
+
+    def background(self) -> list[tuple[str, int]]:
+        return []
+
+
 def history(model: str, count: int, clients: int, is_valid: bool) -> str:
     """JSON lines. In each step, a random client invokes, takes effect or completes."""
     rng = random.Random(1)
-    system = AppendOnlyList(rng) if model == "list" else Semaphore(rng)
+    system = AppendOnlyList(rng) if model == "list" else Semaphore(rng) if model == "semaphore" else Seats(rng)
     events: list[tuple[str, int, str, Any]] = []
     invoked: dict[int, tuple[str, Any]] = {}
     performed: dict[int, tuple[str, Any]] = {}

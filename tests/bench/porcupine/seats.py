@@ -1,5 +1,7 @@
-"""A model in Python, which `compare` puts into the starter. A booking gets the lowest free seat, or None."""
+"""A model program in Python, without a preview. A booking gets the lowest free seat, or None."""
 
+import json
+import sys
 from typing import Any
 
 SEATS = 12
@@ -18,3 +20,10 @@ def step(state: Any, call: dict[str, Any]) -> dict[str, Any]:
         return {"result": None}
     seat = state.index(holder)
     return {"state": [*state[:seat], new_holder, *state[seat + 1:]], "result": seat}
+
+
+if __name__ == "__main__":
+    for line in sys.stdin:
+        asked = json.loads(line)
+        answer = {"state": initial(), "operations": OPERATIONS} if asked["ask"] == "start" else step(asked["state"], asked)
+        print(json.dumps({"id": asked["id"], **answer}), flush=True)
