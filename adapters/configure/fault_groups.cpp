@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "adapters/options/choices.hpp"
 #include "adapters/run/missing_faults.hpp"
 #include "adapters/run/schedule_file.hpp"
 #include "stages.hpp"
@@ -75,9 +76,13 @@ const char* usually_required(const RunBasis& run) {
 // Without --nemesis, a described system plays the test of an upgrade. A run without any fault examines the programs, as
 // `doctor` and the suite do first.
 bool can_upgrade(const RunBasis& run, const Names& groups) {
-  const bool are_groups_final =
-      run.schedule == nullptr && !run.has_preset() && (run.asked.nemesis.is_given() || !run.system.description);
-  return !are_groups_final || groups.empty() || std::ranges::contains(groups, "upgrade");
+  const Request& asked = run.asked;
+  if (run.schedule != nullptr) return true;
+  if (run.has_preset())
+    return allows_fault_group("upgrade", asked.nemesis.is_given() ? asked.nemesis.text() : "", asked.preset(),
+                              asked.without.text());
+  if (run.system.description && !asked.nemesis.is_given()) return true;
+  return groups.empty() || std::ranges::contains(groups, "upgrade");
 }
 
 }  // namespace

@@ -71,10 +71,9 @@ Result<ChosenFaults> scheduled_faults(const RunBasis& run, const runner::RunConf
 
 }  // namespace
 
-Result<ChosenFaults> resolve_faults(const RunBasis& run, const runner::RunConfig& so_far, const FaultGroups& groups,
-                                    Progress& console) {
+Result<ChosenFaults> resolve_faults(const RunBasis& run, const runner::RunConfig& so_far, const FaultGroups& groups) {
   auto faults = run.schedule != nullptr ? scheduled_faults(run, so_far, groups)
-                : run.has_preset()      ? supplies_of("suite").sampler.faults(run, so_far, groups.keys, console)
+                : run.has_preset()      ? supplies_of("suite").sampler.faults(run, so_far, groups.keys)
                                         : random_faults(run, so_far, groups);
   if (!faults) return faults;
   ChosenFaults& chosen = faults.value();

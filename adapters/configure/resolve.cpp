@@ -102,7 +102,7 @@ Result<RunConfig> resolve_stages(const Request& asked, const Schedule* schedule,
   const Decided with_load = with_cluster.with(groups.options).with(load, groups.keys);
   const RunConfig loaded = config_of(with_load);
   if (auto fitting = check_keys_and_values(loaded); !fitting) return fitting.error();
-  FL_STAGE(faults, resolve_faults(run, loaded, groups, console));
+  FL_STAGE(faults, resolve_faults(run, loaded, groups));
   const Decided all = with_load.with(faults.options).with(resolve_check(asked, faults), faults.keys);
   return completed(run, config_of(all, &faults.config), all);
 }

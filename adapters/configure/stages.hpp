@@ -136,8 +136,7 @@ struct ChosenFaults {
   Request defaults = Request();
 };
 // `so_far` is the run with its fault groups and its load.
-Result<ChosenFaults> resolve_faults(const RunBasis& run, const runner::RunConfig& so_far, const FaultGroups& groups,
-                                    Progress& console);
+Result<ChosenFaults> resolve_faults(const RunBasis& run, const runner::RunConfig& so_far, const FaultGroups& groups);
 // Those that have an effect on faults of these groups. Bad input: another one came from --set. It is dropped if it came
 // from a file, or if the groups were sampled.
 Result<FaultKeys> keys_with_effect(const RunBasis& run, FaultKeys keys, const std::vector<std::string>& groups,

@@ -26,8 +26,7 @@ struct Sampler {
   std::map<std::string, std::string> (*parameters)(const Request& asked, const systems::Description& system);
   Request (*cluster)(const RunBasis& run, const WorkloadInfo& workload);
   Request (*load)(const RunBasis& run, const WorkloadInfo& workload, const ChosenCluster& cluster);
-  Result<ChosenFaults> (*faults)(const RunBasis& run, const runner::RunConfig& so_far, const FaultKeys& keys,
-                                 Progress& console);
+  Result<ChosenFaults> (*faults)(const RunBasis& run, const runner::RunConfig& so_far, const FaultKeys& keys);
   // The user's schedule with what it has left open; nothing if it is complete.
   std::optional<Schedule> (*completed_schedule)(const runner::RunConfig& config);
 };

@@ -88,6 +88,14 @@ std::string level_choices() {
   return gathered(names, std::identity());
 }
 
+bool allows_fault_group(std::string_view group, std::string_view nemesis, std::string_view preset,
+                        std::string_view without) {
+  if (std::ranges::contains(split(without, ','), group)) return false;
+  if (!nemesis.empty()) return std::ranges::contains(split(nemesis, ','), group);
+  const auto found = find_preset(preset);
+  return found && std::ranges::contains(found.value()->packages, group);
+}
+
 std::string fsync_by_target() {
   const auto words = [](const live::TargetFacts& facts) {
     const auto policies = split(facts.fsync, '|');

@@ -24,6 +24,10 @@ bool is_model_name(std::string_view name);
 std::string level_choices();
 std::string language_choices();
 
+// Whether a run with these values of --nemesis, --preset and --without can have faults of the group. Each may be empty.
+bool allows_fault_group(std::string_view group, std::string_view nemesis, std::string_view preset,
+                        std::string_view without);
+
 // For help: "raft always, off; redis always, everysec, no", of the targets that have a choice.
 std::string fsync_by_target();
 // "raft, etcd": those that take --binary and --inventory.

@@ -38,14 +38,6 @@ void drop_idle_options(Request& stored) {
     stored = stored.including({stored.upgrade_to.cleared(), stored.rollback.cleared()});
 }
 
-// Version 0.2 had one word for a strike.
-void upgrade_episode(Request& stored) {
-  std::vector<std::string> parts = stored.episode();
-  if (std::erase(parts, "sequel=crash-on-return") == 0) return;
-  parts.insert(parts.end(), {"sequel=none", "strike=kill", "strike-at=return"});
-  stored.episode.set(parts);
-}
-
 // Earlier versions accepted `dwell`, to no effect, and version 0.8 had the mechanism netem.
 void upgrade_options_of_run(toml::table& options) {
   if (!options["nemesis"].is_table()) return;
@@ -400,7 +392,6 @@ void RequestReader::read_file(const std::string& path, std::string_view section)
   std::ranges::stable_sort(packages, {}, [&](const std::string& group) { return std::ranges::find(first, group); });
   if (!packages.empty()) assign("nemesis", join(packages, ","), path);
   if (is_stored) drop_idle_options(request_);
-  if (is_stored) upgrade_episode(request_);
   // A file with a seed keeps the faults that it had before there was this option.
   if (chosen->contains("seed") && !request_.clock_skew.is_given() && std::ranges::contains(request_.nemesis(), "clock"))
     request_.clock_skew.set("random");

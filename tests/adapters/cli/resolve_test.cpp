@@ -103,13 +103,11 @@ TEST_F(Resolve, AStoredConfigurationGivesThatConfigurationAgain) {
   EXPECT_GT(accepted, 60U);
 }
 
-TEST_F(Resolve, AStoredRunKeepsAnEpisodeOfVersion02AndLosesAnIdleRollback) {
+TEST_F(Resolve, AStoredRunWithAnIdleRollbackStillOpens) {
+  std::ofstream(folder_ / "run.toml") << "seed = 1\nrollback = true\n[nemesis.kill]\n";
+  EXPECT_FALSE(resolved("HERE/run.toml").ok());
   std::ofstream(folder_ / "history.jsonl").close();
-  std::ofstream(folder_ / "run.toml")
-      << "seed = 1\nrollback = true\npreset = 'hunt'\nepisode = 'sequel=crash-on-return'\n";
-  const auto stored = Request::parse(*find_verb("run"), {(folder_ / "run.toml").string()}).value();
-  EXPECT_EQ(stored.episode(), (std::vector<std::string>{"sequel=none", "strike=kill", "strike-at=return"}));
-  EXPECT_FALSE(stored.rollback());
+  EXPECT_TRUE(resolved("HERE/run.toml").ok());
 }
 
 TEST_F(Resolve, TheUserBeatsAPresetBeatsTheDescriptionBeatsTheDefault) {
@@ -151,6 +149,10 @@ TEST_F(Resolve, AnOptionThatNoStageUsesIsRefusedByItsName) {
       {"--preset hunt --episode load=burst --episodes 0", "--episode requires --preset and a run that plays episodes"},
       {"--endpoints http://127.0.0.1:1 --gomaxprocs 2", "--gomaxprocs has no effect with --endpoints"},
       {"--nemesis kill --upgrade-to /bin/true", "--upgrade-to has no effect"},
+      {"--preset kill --upgrade-to /bin/true", "--upgrade-to has no effect"},
+      {"--preset hunt --nemesis kill --upgrade-to /bin/true", "--upgrade-to has no effect"},
+      {"--preset hunt --without upgrade --upgrade-to /bin/true", "--upgrade-to has no effect"},
+      {"--preset hunt --nemesis kill --episode disruption=pause", "--episode: disruption=pause is not possible"},
       {"--nemesis kill --rollback", "--rollback has no effect"},
       {"--system HERE --rollback", "--rollback has no effect"},
       {"--system HERE --max-clock-drift 0.2", "--max-clock-drift has no effect"},

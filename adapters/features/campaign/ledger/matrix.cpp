@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <set>
 
+#include "adapters/options/choices.hpp"
 #include "history/base/fnv.hpp"
 #include "matrix_file.hpp"
 #include "run_options.hpp"
@@ -314,13 +315,16 @@ RunSpec without_idle_keys(RunSpec run) {
     if (workload && !are_held(workload.value().objects)) run.options.erase("ttl");
   }
   const bool has_schedule = run.options.contains("schedule");
-  if (!has_schedule && !run.options.contains("nemesis")) return run;
-  std::vector<std::string> groups = has_schedule ? std::vector<std::string>() : split(run.options.at("nemesis"), ',');
-  const bool has_other_faults = !has_schedule && !run.options.contains("preset") && run.options.at("nemesis") != "none";
-  if (has_other_faults && !std::ranges::contains(groups, "upgrade")) {
+  const auto text_of = [&run](const char* name) { return run.options.contains(name) ? run.options.at(name) : ""; };
+  const bool has_chosen_faults =
+      !text_of("preset").empty() || (!text_of("nemesis").empty() && text_of("nemesis") != "none");
+  if (!has_schedule && has_chosen_faults &&
+      !allows_fault_group("upgrade", text_of("nemesis"), text_of("preset"), text_of("without"))) {
     run.options.erase("upgrade-to");
     run.options.erase("rollback");
   }
+  if (!has_schedule && !run.options.contains("nemesis")) return run;
+  std::vector<std::string> groups = has_schedule ? std::vector<std::string>() : split(run.options.at("nemesis"), ',');
   if (run.options.contains("actions")) groups.emplace_back("actions");
   std::erase_if(run.options, [&](const auto& option) {
     const std::vector<std::string> parts = split(option.first, '.');

@@ -18,8 +18,7 @@
 namespace faultline::cli {
 namespace {
 
-// A hunt pins words that another size or workload could take, so one that this run cannot take is no error.
-void note_impossible_words(const EpisodeOptions& options, const RecipeSpace& space, Progress& console) {
+Result<void> refuse_impossible_words(const EpisodeOptions& options, const RecipeSpace& space) {
   for (const auto& [part, word] : options.recipe) {
     if (composed::is_numeric_part(part) && (part != "call" || space.contains(part))) continue;
     const auto words = space.find(part);
@@ -28,9 +27,11 @@ void note_impossible_words(const EpisodeOptions& options, const RecipeSpace& spa
     if (words != space.end()) {
       for (const auto& entry : words->second) known.push_back(entry.first);
     }
-    console.note(fmt::format("--episode: {}={} is not possible in this run{}", part, escape_controls(word),
-                             known.empty() ? "" : "; it samples one of " + join(known, ", ")));
+    return Error::bad_input(
+        fmt::format("--episode: {}={} is not possible in this run", part, escape_controls(word)),
+        (known.empty() ? "remove it" : "choose one of " + join(known, ", ")) + ", or allow the fault that it needs");
   }
+  return {};
 }
 
 bool is_among(std::string_view name, std::initializer_list<std::string_view> names) {
@@ -142,7 +143,7 @@ Result<runner::PresetOptions> preset_options(const Request& asked, const std::ve
 
 // Its `config` is that of `so_far` with the schedule.
 Result<ChosenFaults> sampled_faults(const Request& asked, const runner::RunConfig& so_far,
-                                    const runner::PresetOptions& preset, Progress& console) {
+                                    const runner::PresetOptions& preset) {
   const EpisodeOptions options = runner::episode_options(so_far, preset);
   auto sampled = sample_schedule(asked, options, preset);
   if (!sampled) return sampled.error();
@@ -155,7 +156,7 @@ Result<ChosenFaults> sampled_faults(const Request& asked, const runner::RunConfi
   if (so_far.mvcc) schedule.election_time = options.election_time;
   faults.is_sampled = true;
   faults.recipe_space = recipe_space(options);
-  note_impossible_words(options, faults.recipe_space, console);
+  if (auto possible = refuse_impossible_words(options, faults.recipe_space); !possible) return possible.error();
   faults.packages = runner::packages_of(schedule);
   if (faults.packages.empty() && asked.preset() != "none")
     return Error::bad_input(
@@ -194,7 +195,7 @@ PresetGroups groups_of_preset(std::string_view preset, const runner::RunConfig& 
 }
 
 Result<ChosenFaults> sample_faults_of_preset(const RunBasis& run, const runner::RunConfig& config,
-                                             const FaultKeys& keys, Progress& console) {
+                                             const FaultKeys& keys) {
   const Request& asked = run.asked;
   const bool are_named = asked.nemesis.is_given();
   const auto groups = are_named ? PresetGroups{config.faults.packages} : groups_of_preset(asked.preset(), config);
@@ -204,7 +205,7 @@ Result<ChosenFaults> sample_faults_of_preset(const RunBasis& run, const runner::
     return possible.error();
   const auto missing = missing_faults_of(asked, groups.missing);
   const auto preset = missing ? preset_options(asked, groups.possible) : missing.error();
-  auto chosen = preset ? sampled_faults(asked, config, preset.value(), console) : preset.error();
+  auto chosen = preset ? sampled_faults(asked, config, preset.value()) : preset.error();
   if (!chosen) return chosen;
   runner::FaultConfig& faults = chosen.value().config;
   faults.missing = missing.value();

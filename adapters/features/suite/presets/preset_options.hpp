@@ -18,6 +18,6 @@ PresetGroups groups_of_preset(std::string_view preset, const runner::RunConfig& 
 
 // Returns a schedule, and the options that repeat it without the preset.
 Result<ChosenFaults> sample_faults_of_preset(const RunBasis& run, const runner::RunConfig& config,
-                                             const FaultKeys& keys, Progress& console);
+                                             const FaultKeys& keys);
 
 }  // namespace faultline::cli

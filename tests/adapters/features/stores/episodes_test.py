@@ -136,9 +136,9 @@ class Episodes(AsAUser):
     def test_a_preset_repeats_the_episode_that_is_named(self):
         preset = '--preset hunt --nemesis pause,load --nodes 3 --landmarks --election-time 200ms --time-limit 3s --episode '
         self.write('s.toml', DESCRIPTION)
-        self.sh(f'{RUN} {preset} disruption=pause,disruption-on=follower,load=silence,condition=slow-disk', None)
+        self.expect(f'{RUN} {preset} disruption=pause,condition=slow-disk', 64, 'condition=slow-disk is not possible in this run')
+        self.sh(f'{RUN} {preset} disruption=pause,disruption-on=follower,load=silence', None)
         self.assertIn(self.code, (0, 2), self.said)
-        self.assertIn('condition=slow-disk is not possible in this run', self.said)
         self.assertRegex(self.read('runs/latest/given-schedule.json'), 'silence')
         self.assertIn('disruption=pause', json.loads(self.read('runs/latest/landmarks.json'))['episodes'][0])
         self.expect(f'{RUN} {preset} lode=silence', 64, "did you mean 'load'")
