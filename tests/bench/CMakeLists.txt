@@ -30,7 +30,7 @@ target_include_directories(report_page PRIVATE "${PROJECT_SOURCE_DIR}" "${PROJEC
 add_executable(simulator_figures simulator_figures.cpp simulator_world.cpp "${PROJECT_SOURCE_DIR}/tests/adapters/features/simulator/toy.cpp")
 faultline_link_first(simulator_figures ${FAULTLINE_FAST_ROOMS})
 target_link_libraries(simulator_figures PRIVATE faultline::raft_sim faultline_flags fmt::fmt ${FAULTLINE_HEAP})
-target_include_directories(simulator_figures PRIVATE "${PROJECT_SOURCE_DIR}/tests/adapters/features/simulator")
+target_include_directories(simulator_figures PRIVATE "${PROJECT_SOURCE_DIR}")
 
 # What packets pay for a fault on their link.
 add_executable(packet_paths packet_paths.cpp)

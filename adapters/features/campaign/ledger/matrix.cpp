@@ -319,7 +319,7 @@ RunSpec without_idle_keys(RunSpec run) {
   const bool has_chosen_faults =
       !text_of("preset").empty() || (!text_of("nemesis").empty() && text_of("nemesis") != "none");
   if (!has_schedule && has_chosen_faults &&
-      !allows_fault_group("upgrade", text_of("nemesis"), text_of("preset"), text_of("without"))) {
+      !cli::allows_fault_group("upgrade", text_of("nemesis"), text_of("preset"), text_of("without"))) {
     run.options.erase("upgrade-to");
     run.options.erase("rollback");
   }
