@@ -59,14 +59,23 @@ void ProgramRules::start_verifying(Rehearsal kind, const std::function<void()>& 
   }
   rehearsal_.reset();
   is_verifying_ = true;
-  unmerged_ = merged_ = {};
+  unmerged_ = {};
+  merged_.clear();
   conversation_.restart();
 }
 
 std::vector<bool> ProgramRules::start_merging(const Items& items) {
   if (is_overdue(options_)) throw Overdue();
   std::vector<bool> is_skipped = conversation_.preview(items);
-  if (std::exchange(preview_of_merged_, conversation_.preview_hash()) != conversation_.preview_hash()) merged_ = {};
+  // An explanation makes a few more searches between that of its core and the verifier's.
+  constexpr std::size_t previews_kept = 8;
+  if (const auto same = std::ranges::find(merged_, conversation_.preview_hash(), &Answers::preview_hash);
+      same != merged_.end()) {
+    merged_.splice(merged_.end(), merged_, same);
+  } else {
+    merged_.push_back({.by_request = {}, .preview_hash = conversation_.preview_hash()});
+  }
+  if (merged_.size() > previews_kept) merged_.pop_front();
   return is_skipped;
 }
 
@@ -101,12 +110,10 @@ const Transition* ProgramRules::known_answer(const Request& request) const {
 }
 
 void ProgramRules::foresee(const Request& request, bool is_known) const {
-  constexpr std::uint64_t least_asked = 100, steps_per_asked = 8;
-  ++rehearsed_;
+  constexpr std::uint64_t most_asked = 100;
   asked_in_rehearsal_ += is_known ? 0 : 1;
   const bool has_room = foreseen_bytes_ < most_bytes_ / 2;
-  const bool has_asked_much = asked_in_rehearsal_ > least_asked + rehearsed_ / steps_per_asked;
-  if (rehearsal_ == Rehearsal::asks_little && (has_asked_much || !has_room)) throw RehearsalEnded();
+  if (rehearsal_ == Rehearsal::asks_little && (asked_in_rehearsal_ > most_asked || !has_room)) throw RehearsalEnded();
   if (!has_room) return;
   foreseen_[conversation_.preview_hash()].push_back(request);
   foreseen_bytes_ += sizeof(Request) + request.state->json.size();
@@ -150,7 +157,12 @@ const Transition& ProgramRules::ask(const Request& request) const {
 
   // A parsed result takes several times the bytes of its text.
   constexpr std::uint64_t bytes_per_answer = 256, bytes_per_character = 4;
-  if (unmerged_.bytes + merged_.bytes > most_bytes_) unmerged_ = merged_ = {};
+  std::uint64_t bytes = unmerged_.bytes;
+  for (const Answers& kept : merged_) bytes += kept.bytes;
+  if (bytes > most_bytes_) {
+    unmerged_ = {};
+    merged_ = {{.by_request = {}, .preview_hash = conversation_.preview_hash()}};
+  }
   answers().bytes += bytes_per_answer + bytes_per_character * transition.bytes;
   const Request& key = transition.result && !asks_each_result() ? general : request;
   return answers().by_request.insert_or_assign(key, std::move(transition)).first->second;

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <deque>
+#include <list>
 #include <unordered_map>
 
 #include "conversation.hpp"
@@ -29,11 +30,11 @@ class ProgramRules final : public PlainModel::Rules {
   [[nodiscard]] const Declaration& declaration() const { return conversation_.declaration(); }
   // From now on a new process is asked, and about each recorded result by itself.
   // `rehearse` takes the same steps first, by the old answers, so that the requests can be sent in batches. With
-  // `asks_little` it ends once many answers are missing, because each of those is then asked for twice.
+  // `asks_little` it ends once more than a few answers are missing, because each of those is then asked for twice.
   enum class Rehearsal : std::uint8_t { asks_all, asks_little };
   void start_verifying(Rehearsal kind, const std::function<void()>& rehearse);
   // For Preview (merging.hpp); the result is that of Conversation::preview(). The answers in between hold only for these
-  // items, so they are kept apart from all others until a preview of other items, and are compared with none.
+  // items, so they are kept apart from all others, and are compared with none.
   std::vector<bool> start_merging(const Items& items);
   void stop_merging() { conversation_.end_preview(); }
 
@@ -62,10 +63,10 @@ class ProgramRules final : public PlainModel::Rules {
 
   struct Answers {
     std::unordered_map<Request, Transition, RequestHash> by_request;
-    std::uint64_t bytes = 0;
+    std::uint64_t preview_hash = 0, bytes = 0;
   };
 
-  [[nodiscard]] Answers& answers() const { return conversation_.is_merging() ? merged_ : unmerged_; }
+  [[nodiscard]] Answers& answers() const { return conversation_.is_merging() ? merged_.back() : unmerged_; }
   [[nodiscard]] const Transition* known_answer(const Request& request) const;
   [[nodiscard]] Request request_for(const PlainModel::State& state, const Call& call) const;
   [[nodiscard]] bool asks_each_result() const { return is_verifying_ && !conversation_.is_merging(); }
@@ -82,13 +83,13 @@ class ProgramRules final : public PlainModel::Rules {
   std::vector<FunctionSpec> functions_;
   std::optional<Rehearsal> rehearsal_;
   bool is_verifying_ = false;
-  std::uint64_t preview_of_merged_ = 0;
   // A model's step is const. What it returns does not depend on these.
   mutable Conversation conversation_;
-  mutable Answers unmerged_, merged_;
+  mutable Answers unmerged_;
+  mutable std::list<Answers> merged_;  // Of the latest previews, with the present one last.
   // By the hash of their preview, since a merged state may mean nothing after another one.
   mutable std::unordered_map<std::uint64_t, std::deque<Request>> foreseen_;
-  mutable std::uint64_t foreseen_bytes_ = 0, rehearsed_ = 0, asked_in_rehearsal_ = 0;
+  mutable std::uint64_t foreseen_bytes_ = 0, asked_in_rehearsal_ = 0;
   mutable std::unordered_map<std::uint64_t, std::uint64_t> digests_;
 };
 
