@@ -186,7 +186,7 @@ class Containers(WithOwnPodman):
             printf '#!/bin/sh\\n' | install /dev/stdin tree/.ci/install; cp tree/.ci/{{install,toolchain}}
             cp -r {FAULTLINE.parent}/../lib tree/build/container/quick || true
             cp {FAULTLINE} {FAULTLINE.parent}/{{raftd,faultline-agent}} tree/build/container/quick/bin; touch -d tomorrow tree/build/container/quick/.built-{{faultline,raftd,faultline-agent}}
-            p="/bin/sh $(type -P bash env rm find grep readlink dirname dpkg-query ip nft)"
+            p="/bin/sh $(type -P bash env rm find grep readlink dirname dpkg-query ip nft) $(ldconfig -p | grep -o '/lib/.*/libgcc_s.so.1')"
             mkdir -p empty/{{tmp,run,var/lib/apt/lists}}; ln -s /run empty/var/run
             {{ tar -ch $p $(ldd $p tree/build/container/quick/bin/* | grep -o " /lib[^ ]*\\|/lib64[^ ]*" | sort -u) -f base.tar; tar -rf base.tar -C empty .; }}
             podman import base.tar localhost/base

@@ -105,7 +105,7 @@ TEST(RemoteCampaign, TheSmokeCampaignPassesWithRaftdByDescriptionHereAndOverSsh)
             "= '1..1'\n";
   for (const std::string& where : {std::string(), "\ninventory = '" + nodes.write_inventory().string() + "'"}) {
     std::ofstream(nodes.folder() / "smoke.toml")
-        << replaced(smoke, "[targets.raftd]", "[targets.raftd]\nsystem = 'system.toml'" + where);
+        << replaced(smoke, "[targets.raftd]\ntarget = \"raft\"", "[targets.raftd]\nsystem = 'system.toml'" + where);
     const fs::path out = nodes.folder() / (where.empty() ? "here" : "there");
     const auto done = nodes.faultline({"campaign", nodes.folder() / "smoke.toml", "--out", out});
     EXPECT_EQ(done.status, 0) << done.output << done.errors;
