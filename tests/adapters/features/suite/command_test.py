@@ -96,7 +96,9 @@ class Suite(AsAUser):
         suite.communicate()
         result = json.loads(self.read('out/suite.json'))
         self.assertEqual((result['exit_code'], [problem['id'] for problem in result['problems']]), (130, ['current-reads']))
-        self.assertIn('lease', result['problems'][0]['blocks'])
+        # A test of reads is played in spite of local reads, so it neither waits nor has passed.
+        self.assertNotIn('lease', result['problems'][0]['blocks'])
+        self.assertNotEqual({test['name']: test['state'] for test in result['tests']}['lease'], 'passed')
         self.assertIn('leads term', self.read('out/index.html'))
 
     def test_slow_a_failure_is_an_ordinary_finding(self) -> None:
