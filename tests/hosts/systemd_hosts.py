@@ -66,7 +66,7 @@ class OnSystemdHosts(AsAUser):
 
     def remove_cgroup(self, cgroup):
         self.eventually(lambda: 'populated 1' not in text_of(cgroup / 'cgroup.events'))
-        for directory in sorted(cgroup.glob('**'), reverse=True):
+        for directory in sorted(cgroup.glob('**/'), reverse=True):
             directory.rmdir()
 
     def put(self, n, path, text):
