@@ -51,6 +51,8 @@ def main():
             assert '--candidates' in said(*words), words
         for words in (['--man'], ['--completion', 'fish'], ['reference', 'options']):
             assert 'number of guests' in said(*words), words
+        unpatched = subprocess.check_output([build / 'bin/faultline', '--completion', 'bash'], text=True)
+        assert said('--completion', 'bash').count('--candidates') > unpatched.count('--candidates')
         said('run', '--candidates', '7', '--nemesis', 'none', '--time-limit', '1s', '--operation-timeout', '20s')
         assert 'candidates = 7' in Path(folder, 'runs/latest/run.toml').read_text()
         said('hunt', '--candidates', '7', '--time-limit', '1s', '--budget', '1s', '--parallel', '1', '--out', 'hunt', codes=(0, 2))
