@@ -23,9 +23,7 @@ using RecipeSpace = std::map<std::string, std::map<std::string, std::uint64_t>, 
 // A word of `pinned` is kept if the space has it.
 Recipe sample_recipe(const RecipeSpace& space, const Recipe& pinned, Rng& rng);
 
-// "command=transfer,condition=slow-disk"
-std::string to_text(const Recipe& recipe);
-// Bad input: an unknown part, or an item that is not PART=WORD.
+// As in "command=transfer,condition=slow-disk". Bad input: an unknown part, or an item that is not PART=WORD.
 Result<Recipe> parse_recipe(std::string_view text);
 
 }  // namespace faultline

@@ -212,6 +212,7 @@ struct CampaignCounts {
 CampaignCounts campaign_counts(const CampaignReport& report);
 // The sum of its runs' properties, with its findings, goals and excuses, and whether enough runs were decided.
 std::vector<Property> campaign_properties(const CampaignReport& report);
+CampaignNight campaign_night(const CampaignReport& report);
 // 0, 1, 2 or 3 as above; 130 if it was interrupted.
 int campaign_exit_code(const CampaignReport& report);
 std::string campaign_verdict(const CampaignReport& report);   // violated, broken, unknown, clean, interrupted

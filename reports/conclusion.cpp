@@ -21,7 +21,6 @@ std::string render_verdict_json(const ReportInput& input) { return render_verdic
 std::string render_report_json(const ReportInput& input) { return render_report_json(Conclusion(input)); }
 std::string render_markdown(const ReportInput& input) { return render_markdown(Conclusion(input)); }
 std::string render_junit(const ReportInput& input) { return render_junit(Conclusion(input)); }
-std::string render_badge(const ReportInput& input) { return render_badge(Conclusion(input)); }
 std::string render_annotations(const ReportInput& input) { return render_annotations(Conclusion(input)); }
 void write_html(const ReportInput& input, const ReportSink& sink) { write_html(Conclusion(input), sink); }
 

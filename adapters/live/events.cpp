@@ -74,15 +74,6 @@ Event EventBoard::as_it_begins(Event invocation) const {
   return invocation;
 }
 
-std::vector<std::uint64_t> EventBoard::missed() const {
-  const std::lock_guard lock(mutex_);
-  std::vector<std::uint64_t> decisions;
-  for (const Watched& each : watched_) {
-    if (!states_.at(each.decision).when) decisions.push_back(each.decision);
-  }
-  return decisions;
-}
-
 void EventBoard::open(std::function<Instant()> clock, std::function<void()> wake) {
   const std::lock_guard lock(mutex_);
   clock_ = std::move(clock);

@@ -17,19 +17,8 @@ namespace {
 using TrendNight = FindingTrend::Night;
 
 std::vector<CampaignNight> nights_with_tonight(const CampaignReport& report) {
-  const CampaignCounts counts = campaign_counts(report);
   std::vector<CampaignNight> nights = report.nights;
-  nights.push_back({.utc = report.utc,
-                    .verdict = campaign_verdict(report),
-                    .runs = counts.done,
-                    .valid = counts.valid,
-                    .findings = report.findings.size(),
-                    .fresh = counts.fresh,
-                    .known = counts.known,
-                    .unknown = counts.unknown,
-                    .broken = counts.broken,
-                    .seconds = report.seconds,
-                    .commit = report.commit});
+  nights.push_back(campaign_night(report));
   return nights;
 }
 

@@ -339,6 +339,21 @@ int campaign_exit_code(const CampaignReport& report) {
                    .is_undecided = std::ranges::any_of(campaign_properties(report), &Property::makes_unknown)});
 }
 
+CampaignNight campaign_night(const CampaignReport& report) {
+  const CampaignCounts counts = campaign_counts(report);
+  return {.utc = report.utc,
+          .verdict = campaign_verdict(report),
+          .runs = counts.done,
+          .valid = counts.valid,
+          .findings = report.findings.size(),
+          .fresh = counts.fresh,
+          .known = counts.known,
+          .unknown = counts.unknown,
+          .broken = counts.broken,
+          .seconds = report.seconds,
+          .commit = report.commit};
+}
+
 std::string campaign_verdict(const CampaignReport& report) {
   switch (campaign_exit_code(report)) {
     case 0: return "clean";

@@ -226,7 +226,6 @@ void write_html(const ReportInput& input, const ReportSink& sink);
 std::string render_markdown(const ReportInput& input);
 // The same for a run whose other files have been deleted.
 std::string markdown_without_commands(std::string_view markdown);
-std::string render_badge(const ReportInput& input);  // SVG
 std::string render_junit(const ReportInput& input);
 // Workflow commands of GitHub Actions: at most 10 `::error` lines, worst first, the tenth "and N more". A valid verdict
 // has none, and one `::warning` if something was not tested.

@@ -5,10 +5,10 @@
 
 #include <faultline/models.hpp>
 
-#include "checker/models/plain.hpp"
 #include "checker/prepare.hpp"
 #include "checker/search/generic.hpp"
 #include "oracle.hpp"
+#include "tests/checker/any_model.hpp"
 #include "tests/checker/histories/by_construction.hpp"
 
 namespace faultline::test {

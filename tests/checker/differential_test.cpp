@@ -6,10 +6,10 @@
 #include <faultline/models.hpp>
 
 #include "checker/engines.hpp"
-#include "checker/models/plain.hpp"
 #include "checker/prepare.hpp"
 #include "checker/search/generic.hpp"
 #include "oracle.hpp"
+#include "tests/checker/any_model.hpp"
 #include "tests/checker/histories/tiny.hpp"
 #include "tests/support/cases.hpp"
 

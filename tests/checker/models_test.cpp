@@ -7,7 +7,7 @@
 #include <faultline/models.hpp>
 #include <faultline/rng.hpp>
 
-#include "checker/models/plain.hpp"
+#include "tests/checker/any_model.hpp"
 
 namespace faultline {
 namespace {

@@ -114,8 +114,6 @@ Result<Request> cas_request(std::string_view key, const Value& input) {
 
 }  // namespace
 
-std::string_view to_string(Reads reads) { return reads == Reads::linearizable ? "linearizable" : "serializable"; }
-
 Result<Conversation> Conversation::start_mvcc(const Event& invocation, const CodecOptions& options) {
   auto request = mvcc_request(invocation.f, invocation.value, options);
   if (!request) return request.error();

@@ -27,7 +27,6 @@ Answer Calls::answer(const seccomp_notif& call, Progress progress, const IsValid
   call_ = &call;
   is_valid_ = &is_valid;
   progress_ = progress;
-  ++state_.seen.calls;
   state_.note_changes(thread());
   if (auto answered = answer_files()) return std::move(*answered);
   if (auto answered = answer_folders()) return std::move(*answered);
@@ -109,7 +108,6 @@ std::optional<Calls::File> Calls::data_file(int descriptor, bool may_be_folder) 
   if (!path || !(*is_valid_)()) return std::nullopt;
   file.id = id_of(file.status);
   file.path = std::move(*path);
-  ++state_.seen.data_calls;
   return file;
 }
 
@@ -119,7 +117,7 @@ std::optional<Answer> Calls::before(DiskCall call, const std::string& path, bool
   if (progress_ == Progress::fresh) {
     if (changes_file) state_.rules.count_change(call, path);
     if (const WatchRule* met = state_.rules.watch(call, path, false)) {
-      if (met->is_of_new_snapshot) ++state_.seen.activity.held_calls;
+      if (met->is_of_new_snapshot) ++state_.activity.held_calls;
       return Held{met->holds, {}};
     }
   }

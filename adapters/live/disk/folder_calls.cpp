@@ -47,7 +47,6 @@ std::optional<Calls::Place> Calls::place_of(int base, const std::string& given, 
   if (!inner || !(*is_valid_)()) return std::nullopt;
   at.path = join(*inner, at.name);
   if (exists) at.status = status;
-  ++state_.seen.data_calls;
   return at;
 }
 

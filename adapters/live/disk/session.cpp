@@ -137,7 +137,7 @@ void Session::send(const seccomp_notif& call, std::int64_t value, int error, boo
 void Session::answer(const seccomp_notif& call, Progress progress) {
   std::unique_lock lock(state_.mutex);
   if (state_.is_frozen) return;
-  state_.seen.activity.torn_files_read += state_.torn_files.take_reads();
+  state_.activity.torn_files_read += state_.torn_files.take_reads();
   Answer answer = calls_.answer(call, progress, [&] { return is_valid(call); });
   (void)state_.torn_files.take_reads();  // Those are our own, of the bytes that the call replaces.
   if (std::holds_alternative<Freeze>(answer)) {

@@ -76,8 +76,8 @@ void State::bound(const FileId& id, const std::string& path) {
 }
 
 void State::add_change(EntryChange change) {
-  if (!change.to.empty()) ++seen.activity.new_files;
-  if (is_named_like_snapshot(change.to)) ++seen.activity.snapshot_files;
+  if (!change.to.empty()) ++activity.new_files;
+  if (is_named_like_snapshot(change.to)) ++activity.snapshot_files;
   if (change.kind != EntryChange::Kind::rename) ever_synced_.erase(change.file);
   log.entries.add(std::move(change));
   if (log.entries.changes().size() > most_changes) let_go(log.entries.settle_oldest(most_changes / 2));
@@ -132,7 +132,7 @@ void State::count_call(DiskCall call, std::string_view path) {
 }
 
 void State::count_write(const FileId& id, std::uint64_t bytes) {
-  if (ever_synced_.contains(id)) seen.activity.logged_bytes += bytes;
+  if (ever_synced_.contains(id)) activity.logged_bytes += bytes;
 }
 
 void State::mark_blind(const FileId& id, const std::string& path, const std::string& reason) {

@@ -54,7 +54,7 @@ class State {
   Rules rules;
   std::map<FileId, std::string> blind;  // "etcd/db is mapped shared and writable"
   std::uint64_t next_number = 1;
-  DiskSupervisor::Seen seen;
+  DiskActivity activity;
   FileCalls calls;
   TornFiles torn_files;
   bool is_frozen = false;

@@ -138,10 +138,10 @@ Result<void> DiskSupervisor::probe() {
   return {};
 }
 
-DiskSupervisor::Seen DiskSupervisor::seen() const {
+DiskActivity DiskSupervisor::activity() const {
   const std::lock_guard lock(impl_->state.mutex);
-  impl_->state.seen.activity.torn_files_read += impl_->state.torn_files.take_reads();
-  return impl_->state.seen;
+  impl_->state.activity.torn_files_read += impl_->state.torn_files.take_reads();
+  return impl_->state.activity;
 }
 
 FileCalls DiskSupervisor::take_calls() {

@@ -33,7 +33,7 @@ class LocalDisk final : public DiskControl {
   Result<void> probe() override { return supervisor_->probe(); }
   void forget() override { supervisor_->forget(); }
   FileCalls take_calls() override { return supervisor_->take_calls(); }
-  [[nodiscard]] std::optional<DiskActivity> activity() const override { return supervisor_->seen().activity; }
+  [[nodiscard]] std::optional<DiskActivity> activity() const override { return supervisor_->activity(); }
 
  private:
   std::unique_ptr<DiskSupervisor> supervisor_;

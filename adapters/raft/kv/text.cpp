@@ -1,4 +1,4 @@
-// Commands and replies on one line, for people.
+// Commands on one line, for people.
 #include <faultline/raft/kv/codec.hpp>
 
 #include <faultline/text.hpp>
@@ -71,46 +71,12 @@ std::string text(const SessionExpire& expire) {
   return "expire session " + number(expire.id) + " used at " + number(expire.last_used);
 }
 
-std::string text(const KeyValue& kv) {
-  return in_quotes(kv.key) + '=' + in_quotes(kv.value) + " @" + number(kv.mod_revision) + " v" + number(kv.version);
-}
-std::string text(const std::vector<KeyValue>& kvs) { return "[" + list_text(kvs, ", ", text) + "]"; }
-
-std::string text(const Failure& failure) { return number(failure.code) + ' ' + escape_controls(failure.message); }
-std::string text(const PutReply& reply) { return reply.prev_kv ? "put, was " + text(*reply.prev_kv) : "put"; }
-std::string text(const RangeReply& reply) {
-  return text(reply.kvs) + " of " + number(reply.count) + (reply.more ? ", more" : "");
-}
-std::string text(const DeleteReply& reply) {
-  return "deleted " + number(reply.deleted) + (reply.prev_kvs.empty() ? "" : ", were " + text(reply.prev_kvs));
-}
-std::string text(const TxnReply& reply);
-
-std::string text(const OperationReply& reply) {
-  return std::visit([](const auto& response) { return text(response); }, reply.response);
-}
-
-std::string text(const TxnReply& reply) {
-  return (reply.succeeded ? "then {" : "else {") + list_text(reply.responses, "; ", text) + "}";
-}
-
-std::string text(const CompactionReply&) { return "compacted"; }
-std::string text(const LeaseReply& reply) {
-  return "lease " + number(reply.id) + (reply.ttl == 0 ? " gone" : " ttl " + number(reply.ttl));
-}
-std::string text(const SessionReply& reply) { return "session " + number(reply.id) + (reply.open ? " open" : " gone"); }
-
 }  // namespace
 
 std::string to_text(const Command& command) {
   std::string out;
   if (command.client) out = "session " + number(command.client->session) + '#' + number(command.client->sequence) + ' ';
   return out + std::visit([](const auto& request) { return text(request); }, command.request);
-}
-
-std::string to_text(const Reply& reply) {
-  return "r" + number(reply.revision) + ' ' +
-         std::visit([](const auto& response) { return text(response); }, reply.response);
 }
 
 }  // namespace faultline::raft::kv

@@ -52,7 +52,6 @@ class Window {
 
   [[nodiscard]] const Pending& operator[](Slot slot) const { return slots_[slot]; }
   [[nodiscard]] std::size_t in_flight() const { return order_.size(); }
-  [[nodiscard]] const std::vector<Slot>& by_invocation() const { return order_; }
   [[nodiscard]] const Watch& watch(ValueId value) const {
     return watches_[value < watch_of_.size() ? watch_of_[value] : 0];
   }

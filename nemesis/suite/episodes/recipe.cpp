@@ -51,12 +51,6 @@ Recipe sample_recipe(const RecipeSpace& space, const Recipe& pinned, Rng& rng) {
   return {};
 }
 
-std::string to_text(const Recipe& recipe) {
-  std::string text;
-  for (const auto& [part, word] : recipe) text += fmt::format("{}{}={}", text.empty() ? "" : ",", part, word);
-  return text;
-}
-
 Result<Recipe> parse_recipe(std::string_view text) {
   const std::vector<std::string_view> names = composed::part_names();
   Recipe recipe;

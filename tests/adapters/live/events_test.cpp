@@ -45,7 +45,7 @@ TEST_F(Board, TheFirstTimeCountsAndWakesTheWorld) {
   EXPECT_EQ(board.when(1), Instant(1s));
   EXPECT_EQ(woken, 1);
   EXPECT_EQ(board.when(2), std::nullopt);
-  EXPECT_EQ(board.missed(), (std::vector<std::uint64_t>{2, 3}));
+  EXPECT_EQ(board.when(3), std::nullopt);
 }
 
 TEST_F(Board, WhatMetTheEventWaitsUntilItsFaultIsThereAndNotForEver) {

@@ -9,11 +9,11 @@
 #include <map>
 #include <string>
 
-#include "checker/models/plain.hpp"
 #include "checker/monitors/monitor.hpp"
 #include "checker/prepare.hpp"
 #include "checker/proof/brute_force.hpp"
 #include "checker/search/generic.hpp"
+#include "tests/checker/any_model.hpp"
 #include "tests/support/cases.hpp"
 
 namespace faultline::containers {

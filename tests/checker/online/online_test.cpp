@@ -6,9 +6,9 @@
 
 #include <cstdlib>
 
-#include "checker/models/plain.hpp"
 #include "checker/online.hpp"
 #include "checker/prepare.hpp"
+#include "tests/checker/any_model.hpp"
 #include "tests/checker/histories/by_construction.hpp"
 #include "tests/checker/histories/tiny.hpp"
 #include "tests/checker/oracle.hpp"

@@ -1,5 +1,5 @@
 #include "checker/proof/brute_force.hpp"
-#include "checker/models/plain.hpp"
+#include "tests/checker/any_model.hpp"
 
 #include <gtest/gtest.h>
 

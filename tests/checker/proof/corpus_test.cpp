@@ -6,9 +6,9 @@
 
 #include <faultline/formats.hpp>
 
-#include "checker/models/plain.hpp"
 #include "checker/search/generic.hpp"
 #include "support.hpp"
+#include "tests/checker/any_model.hpp"
 #include "tests/support/corpus.hpp"
 
 namespace faultline {

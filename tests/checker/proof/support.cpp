@@ -6,7 +6,7 @@
 #include <charconv>
 #include <sstream>
 
-#include "checker/models/plain.hpp"
+#include "tests/checker/any_model.hpp"
 
 namespace faultline {
 

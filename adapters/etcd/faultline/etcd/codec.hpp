@@ -45,7 +45,6 @@ enum class Reads : std::uint8_t {
   linearizable,  // confirmed by a quorum
   serializable,  // answered by the node alone: stale on a node that is cut off, by design
 };
-std::string_view to_string(Reads reads);
 
 struct CodecOptions {
   Reads reads = Reads::linearizable;  // of read and get

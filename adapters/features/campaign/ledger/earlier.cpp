@@ -130,19 +130,7 @@ Result<PastCampaign> past_from(std::string_view json) {
 }
 
 PastCampaign past_of(const CampaignReport& report) {
-  const CampaignCounts counts = campaign_counts(report);
-  PastCampaign record{.name = report.name, .counts = {}, .findings = {}, .cells = {}};
-  record.counts = {.utc = report.utc,
-                   .verdict = campaign_verdict(report),
-                   .runs = counts.done,
-                   .valid = counts.valid,
-                   .findings = report.findings.size(),
-                   .fresh = counts.fresh,
-                   .known = counts.known,
-                   .unknown = counts.unknown,
-                   .broken = counts.broken,
-                   .seconds = report.seconds,
-                   .commit = report.commit};
+  PastCampaign record{.name = report.name, .counts = campaign_night(report), .findings = {}, .cells = {}};
   for (const CampaignFinding& f : report.findings) {
     record.findings.push_back({.id = f.id,
                                .target = f.target,

@@ -48,8 +48,6 @@ class EventBoard {
   // The invocation of a fault that begins now. If the call or frame that was held for it has gone on meanwhile, the fault
   // is not at that event: the extra `on` gives way to `missed_by`, the nanoseconds since the event.
   [[nodiscard]] Event as_it_begins(Event invocation) const;
-  // Decisions whose event did not come.
-  [[nodiscard]] std::vector<std::uint64_t> missed() const;
 
   // From now on instants are of this clock, and `wake` is called when something has happened; until close(), which also lets everything go
   // that waits.

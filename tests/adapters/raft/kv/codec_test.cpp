@@ -134,7 +134,6 @@ TEST(Codec, BytesThatAreNoCommandFailWithoutEffect) {
 TEST(Codec, TextsAreOneLineWhateverTheBytes) {
   const Sample all = sample(5, 2'000);
   for (const Command& command : all.commands) ASSERT_EQ(to_text(command).find('\n'), std::string::npos);
-  for (const Reply& reply : all.replies) ASSERT_EQ(to_text(reply).find('\n'), std::string::npos);
   EXPECT_EQ(to_text(Command{.request = Put{.key = "a\n", .value = std::string(50, 'x')}}),
             "put \"a\\n\" \"" + std::string(40, 'x') + "\"… (50 bytes)");
 }

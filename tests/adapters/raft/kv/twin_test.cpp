@@ -81,7 +81,7 @@ void compare_with_twin(std::uint64_t seed, std::uint64_t entries) {
     SCOPED_TRACE("entry " + std::to_string(index) + ": " + to_text(command));
     const Reply expected = twin.apply(index, command);
     const Reply reply = store.apply(LogIndex{index}, encode(command));
-    ASSERT_EQ(reply, expected) << to_text(reply) << "\nbut the twin\n" << to_text(expected);
+    ASSERT_EQ(reply, expected);
     ASSERT_EQ(store.revision(), twin.revision());
     const Range range = random.range(twin.revision());
     ASSERT_EQ(store.range(range), twin.range(range)) << to_text({.request = Txn{.success = {{range}}}});

@@ -152,13 +152,7 @@ class DiskSupervisor {
   // Writes, syncs and removes a file under the rules in force, as the daemon would.
   [[nodiscard]] Result<void> probe();
 
-  // How many calls came here, and how many were about files of ours.
-  struct Seen {
-    std::uint64_t calls = 0;
-    std::uint64_t data_calls = 0;
-    DiskActivity activity = {};
-  };
-  [[nodiscard]] Seen seen() const;
+  [[nodiscard]] DiskActivity activity() const;
   // Since this was last asked; of at most 200 kinds.
   FileCalls take_calls();
   // Whether a power loss can be played: the reason if some file is used in a way that was not seen. Looks at the running process, too.

@@ -25,6 +25,5 @@ Result<Reply> decode_reply(std::string_view bytes);
 
 // One line for dumps and transcripts, bytes escaped and clipped: `put "k" "v" lease 7`.
 std::string to_text(const Command& command);
-std::string to_text(const Reply& reply);
 
 }  // namespace faultline::raft::kv
