@@ -6,14 +6,12 @@
 namespace faultline::cli {
 
 OptionList resolve_check(const Request& asked, const ChosenFaults& faults) {
-  // A user who repeats the run elsewhere is asked for consent again.
   OptionList options{first_of(asked.online, faults.defaults.online),
                      asked.check_time_limit,
                      asked.memory_limit,
                      asked.threads,
                      asked.landmarks,
-                     asked.out,
-                     asked.yes.cleared()};
+                     asked.out};
   if (asked.online()) options.push_back(asked.keep_going);
   return options;
 }

@@ -73,16 +73,16 @@ const char* usually_required(const RunBasis& run) {
   return run.asked.nemesis.is_given() && !run.has_preset() ? "groups" : "none";
 }
 
-// Without --nemesis, a described system plays the test of an upgrade. A run without any fault examines the programs, as
-// `doctor` and the suite do first.
+// A replayed schedule may have lost its upgrade to shrinking. A described system without --nemesis plays the test of an upgrade.
 bool can_upgrade(const RunBasis& run, const Names& groups) {
   const Request& asked = run.asked;
-  if (run.schedule != nullptr) return true;
   if (run.has_preset())
     return allows_fault_group("upgrade", asked.nemesis.is_given() ? asked.nemesis.text() : "", asked.preset(),
                               asked.without.text());
-  if (run.system.description && !asked.nemesis.is_given()) return true;
-  return groups.empty() || std::ranges::contains(groups, "upgrade");
+  const bool is_replay = run.schedule != nullptr && !run.has_own_schedule();
+  const bool plays_test =
+      run.schedule == nullptr && run.system.description && !asked.nemesis.is_given() && asked.upgrade_to.is_given();
+  return is_replay || plays_test || asked.upgrades_later || std::ranges::contains(groups, "upgrade");
 }
 
 }  // namespace
@@ -114,14 +114,16 @@ Result<FaultGroups> resolve_fault_groups(const RunBasis& run, const runner::RunC
   }
   if (!system.placement.can_supervise_disks && std::ranges::contains(groups.names, "power"))
     groups.keys["power.mechanism"] = "image";
-  groups.options = {groups.names.empty() ? asked.nemesis.with("none") : asked.nemesis.with(groups.names), asked.mark,
-                    first_of(asked.require_faults, asked.require_faults.with(usually_required(run)))};
+  groups.options = {groups.names.empty() ? asked.nemesis.with("none") : asked.nemesis.with(groups.names), asked.mark};
+  const bool has_faults =
+      !groups.names.empty() || run.schedule != nullptr || run.has_preset() || run.placed.runs_commands;
+  if (has_faults || !asked.is_typed(asked.require_faults))
+    groups.options.push_back(first_of(asked.require_faults, asked.require_faults.with(usually_required(run))));
   const auto of_upgrades = can_upgrade(run, usual) ? upgrade_options(run) : OptionList();
   if (!of_upgrades) return of_upgrades.error();
   groups.options.append_range(of_upgrades.value());
   // Whether a stored schedule has a rollback was decided when it was made.
-  if (run.schedule != nullptr && of_upgrades.value().empty() &&
-      (!asked.schedule.is_given() || run.has_stored_schedule()))
+  if (run.schedule != nullptr && of_upgrades.value().empty() && !run.has_own_schedule())
     groups.options.push_back(asked.rollback.cleared());
   if (run.schedule != nullptr) groups.options.push_back(asked.prepare_for);
   if (system.description && is_supervised) groups.options.push_back(asked.actions);

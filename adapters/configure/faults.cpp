@@ -64,8 +64,7 @@ Result<ChosenFaults> scheduled_faults(const RunBasis& run, const runner::RunConf
   ChosenFaults faults{config.faults, keys.value(), {run.asked.schedule.with(runner::given_schedule_file)}};
   faults.config.schedule = *run.schedule;
   // A run that is replayed has the option in its run.toml, and its faults in a schedule.
-  if (!run.asked.schedule.is_given() || run.has_stored_schedule())
-    faults.options.push_back(run.asked.clock_skew.cleared());
+  if (!run.has_own_schedule()) faults.options.push_back(run.asked.clock_skew.cleared());
   return faults;
 }
 
@@ -78,8 +77,8 @@ Result<ChosenFaults> resolve_faults(const RunBasis& run, const runner::RunConfig
   if (!faults) return faults;
   ChosenFaults& chosen = faults.value();
   chosen.config.missing.insert(chosen.config.missing.begin(), groups.missing.begin(), groups.missing.end());
-  // `auto` and `random` only choose between the defaults, so they go with any faults.
-  if (!parse_duration(run.asked.clock_skew()))
+  // A run.toml has `auto` or `random` unasked, and may be given other faults.
+  if (!parse_duration(run.asked.clock_skew()) && !run.asked.is_typed(run.asked.clock_skew))
     chosen.options.insert(chosen.options.begin(), run.asked.clock_skew.cleared());
   return faults;
 }

@@ -68,6 +68,7 @@ struct RunBasis {
   [[nodiscard]] bool has_stored_schedule() const {
     return std::filesystem::path(asked.schedule()).filename() == runner::given_schedule_file;
   }
+  [[nodiscard]] bool has_own_schedule() const { return asked.schedule.is_given() && !has_stored_schedule(); }
 };
 
 // Bad input: the option has none of the words that the target offers.

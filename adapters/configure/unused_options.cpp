@@ -18,6 +18,7 @@ std::vector<Advice> advice_for_options(const Request& asked) {
   return {
       {{asked.keep_going}, "requires --online", "add --online, or remove it"},
       {{asked.prepare_for}, "requires --schedule"},
+      {{asked.require_faults}, "has no effect in a run without faults", "name them with --nemesis, or remove it"},
       {{asked.guest_path}, "requires --deterministic"},
       {{asked.preset}, "cannot be used with --schedule or --endpoints", "remove one of them"},
       {{asked.aim, asked.recovery_time, asked.election_time, asked.episodes, asked.experience, asked.without},
@@ -73,6 +74,7 @@ std::vector<Advice> advice_for_options(const Request& asked) {
       {{asked.inventory},
        "cannot be used with --endpoints unless there are faults to inject",
        "add --nemesis, or remove one of them"},
+      {{asked.yes}, "applies only to --inventory and --endpoints", "remove it"},
       {{asked.fails_over_within}, "has no effect with --endpoints", "use --max-outage"}};
 }
 
@@ -81,7 +83,7 @@ std::vector<Advice> advice_for_options(const Request& asked) {
 Result<void> refuse_unused(const RunBasis& run, const OptionList& used) {
   const Request& asked = run.asked;
   const auto is_unused = [&](const Option& option) {
-    return option.is_chosen() && !std::ranges::contains(used, option.name(), &Option::name);
+    return (option.is_chosen() || asked.is_typed(option)) && !std::ranges::contains(used, option.name(), &Option::name);
   };
   for (const auto& [options, reason, remedy] : advice_for_options(asked)) {
     if (const auto unused = std::ranges::find_if(options, is_unused); unused != options.end())

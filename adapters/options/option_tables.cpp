@@ -245,16 +245,18 @@ std::vector<OptionSpec> fault_and_check_options() {
        preset_choices()},
       {"without", list, "FAULTS", "", "with --preset: exclude these fault groups", live.packages, rare, hunt_and_suite,
        preset_runs},
+      {"episodes", number, "N", "",
+       "with --preset: end after N episodes, which each take the cluster through one hard situation; 0 injects timed "
+       "faults instead (default: random per seed)",
+       ""},
       {"recovery-time", duration, "DURATION", "",
        "with --preset: duration of a failover, which scales all faults (default: 1s)", "", rare, hunt_too, preset_runs},
       {"election-time", duration, "DURATION", "",
-       "with --preset: time from the loss of a leader to the next one, which scales composed episodes (default: half "
+       "with --preset: time from the loss of a leader to the next one, which scales episodes (default: half "
        "of the recovery time)",
        "", rare, hunt_too, preset_runs},
-      {"episode", list, "PART=WORD,…", "", "with --preset: compose only episodes that have these parts", "", rare,
+      {"episode", list, "PART=WORD,…", "", "with --preset: play only episodes that have these parts", "", rare,
        run_only, preset_runs},
-      {"episodes", number, "N", "",
-       "with --preset: end after N composed episodes; 0 takes patterns (default: random per seed)", ""},
       {"experience", text, "FILE", "", "with --preset: the hunt.json whose untried parts and file calls come first",
        ""},
       {"aim", text, "JSON", "",

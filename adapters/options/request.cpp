@@ -40,6 +40,11 @@ Request Request::including(const OptionList& others) const {
   return copy;
 }
 
+bool Request::is_typed(const Option& option) const {
+  const std::string name(option.name());
+  return option.is_asked_for() && (flags.contains(name) || keys_of_set.contains(name));
+}
+
 bool Request::is_from_catalogue() const {
   return !system.is_given() && target.is_given() && find_option(*verb, "system") != nullptr &&
          is_in_catalogue(target());

@@ -34,6 +34,8 @@ struct Request {
   // A copy with the KEY=VALUE pairs of --set.
   [[nodiscard]] Result<Request> including_keys(const std::vector<std::string>& pairs) const;
 
+  // On the command line. An option that a file gives with its default asks for nothing, since a run.toml has them all.
+  [[nodiscard]] bool is_typed(const Option& option) const;
   // The target is one of the catalogue, and no --system is given.
   [[nodiscard]] bool is_from_catalogue() const;
   [[nodiscard]] bool is_described() const { return system.is_given() || is_from_catalogue(); }
@@ -51,8 +53,10 @@ struct Request {
 #include "request_fields.inc"
   FaultKeys fault_keys;
   std::map<std::string, std::string> parameters;  // of the description, with their secrets concealed
+  std::set<std::string> flags;                    // the options that came from flags
   std::set<std::string> keys_of_set;              // the options and fault keys that came from --set
   std::vector<std::string> deferred_keys;         // the pairs of `replay --set`, which are for the recorded run
+  bool upgrades_later = false;  // This run only examines the system, and those after it may upgrade it.
 };
 
 // The values of nemesis.GROUP.mechanism; empty if the fault group has only one.

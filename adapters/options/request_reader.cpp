@@ -407,6 +407,7 @@ Result<Request> RequestReader::read_line(const CommandLine& line) {
       problems_.push_back(*error);
     } else {
       assign(name, text, fmt::format("--{}", name));
+      request_.flags.emplace(name);
     }
   }
   return result();

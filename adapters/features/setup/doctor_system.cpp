@@ -32,7 +32,7 @@ Result<runner::RunConfig> as_run(const Request& doctor, const std::string& nemes
   }
   run.seed.set(0);
   run.nemesis.set(nemesis);
-  if (nemesis != "none" && nemesis != "upgrade") run.upgrade_to.unset();
+  run.upgrades_later = true;
   run.parameters = doctor.parameters;
   return resolve(run, console);
 }

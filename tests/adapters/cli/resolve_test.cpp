@@ -110,6 +110,12 @@ TEST_F(Resolve, AStoredRunWithAnIdleRollbackStillOpens) {
   EXPECT_TRUE(resolved("HERE/run.toml").ok());
 }
 
+TEST_F(Resolve, ACopyOfARunTomlTakesOtherFaultsAndAnotherWorkloadAlthoughItHasEveryDefault) {
+  std::ofstream(folder_ / "run.toml") << resolved("--seed 1 --nemesis clock --workload lease").value().toml;
+  const auto changed = resolved("HERE/run.toml --nemesis none --workload set");
+  EXPECT_TRUE(changed.ok()) << changed.error().to_string();
+}
+
 TEST_F(Resolve, TheUserBeatsAPresetBeatsTheDescriptionBeatsTheDefault) {
   EXPECT_EQ(resolved("--seed 1").value().rate, 500);
   EXPECT_EQ(resolved("--seed 1 --system HERE --nemesis kill").value().rate, 40);
@@ -144,6 +150,8 @@ TEST_F(Resolve, EachOptionChangesTheRunOrIsRefused) {
 }
 
 TEST_F(Resolve, AnOptionThatNoStageUsesIsRefusedByItsName) {
+  std::ofstream(folder_ / "kill.json")
+      << R"({"version":1,"seed":1,"decisions":[{"id":1,"at":"1s","fault":{"kind":"kill","nodes":["n1"]}}]})";
   const std::pair<const char*, const char*> cases[] = {
       {"--ttl 3s", "--ttl requires the workload lock"},
       {"--preset hunt --episode load=burst --episodes 0", "--episode requires --preset and a run that plays episodes"},
@@ -153,6 +161,14 @@ TEST_F(Resolve, AnOptionThatNoStageUsesIsRefusedByItsName) {
       {"--preset hunt --nemesis kill --upgrade-to /bin/true", "--upgrade-to has no effect"},
       {"--preset hunt --without upgrade --upgrade-to /bin/true", "--upgrade-to has no effect"},
       {"--preset hunt --nemesis kill --episode disruption=pause", "--episode: disruption=pause is not possible"},
+      {"--nemesis none --upgrade-to /bin/true", "--upgrade-to has no effect"},
+      {"--schedule HERE/kill.json --upgrade-to /bin/true", "--upgrade-to has no effect"},
+      {"--ttl 10s", "--ttl requires"},
+      {"--set ttl=10s", "--ttl requires"},
+      {"--endpoints http://127.0.0.1:1 --network auto", "--network has no effect"},
+      {"--nemesis kill --clock-skew auto", "--clock-skew has no effect"},
+      {"--nemesis none --require-faults each", "--require-faults has no effect"},
+      {"--yes", "--yes applies only"},
       {"--nemesis kill --rollback", "--rollback has no effect"},
       {"--system HERE --rollback", "--rollback has no effect"},
       {"--system HERE --max-clock-drift 0.2", "--max-clock-drift has no effect"},

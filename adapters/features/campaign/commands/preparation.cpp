@@ -13,6 +13,7 @@
 #include "adapters/cli/run/features.hpp"
 #include "adapters/features/simulator/commands/simulated.hpp"
 #include "adapters/options/catalogue.hpp"
+#include "adapters/options/choices.hpp"
 #include "adapters/options/password.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
@@ -31,7 +32,11 @@ Result<Request> settings_of(const Matrix& matrix, const RunSpec& run) {
   std::vector<std::string> words = campaign::command_of(matrix, seeded);
   const VerbSpec& verb = *find_verb(words[0]);
   words.erase(words.begin());
-  return Request::parse(verb, words);
+  auto asked = Request::parse(verb, words);
+  if (!asked || !run.is_trial) return asked;
+  campaign::Options given = matrix.targets[run.target].options;
+  asked.value().upgrades_later = allows_fault_group("upgrade", given["nemesis"], "hunt", given["without"]);
+  return asked;
 }
 
 Result<std::optional<runner::RunConfig>> possible(const Matrix& matrix, const RunSpec& run, Console& console) {

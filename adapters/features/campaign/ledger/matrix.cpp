@@ -309,6 +309,12 @@ std::vector<std::string> command_of(const Matrix& matrix, const RunSpec& run) {
   return words;
 }
 
+RunSpec without_upgrade(RunSpec run) {
+  run.options.erase("upgrade-to");
+  run.options.erase("rollback");
+  return run;
+}
+
 RunSpec without_idle_keys(RunSpec run) {
   if (run.options.contains("workload")) {
     const auto workload = find_workload(run.options.at("workload"));
@@ -316,13 +322,17 @@ RunSpec without_idle_keys(RunSpec run) {
   }
   const bool has_schedule = run.options.contains("schedule");
   const auto text_of = [&run](const char* name) { return run.options.contains(name) ? run.options.at(name) : ""; };
-  const bool has_chosen_faults =
-      !text_of("preset").empty() || (!text_of("nemesis").empty() && text_of("nemesis") != "none");
-  if (!has_schedule && has_chosen_faults &&
-      !cli::allows_fault_group("upgrade", text_of("nemesis"), text_of("preset"), text_of("without"))) {
-    run.options.erase("upgrade-to");
-    run.options.erase("rollback");
-  }
+  const std::string nemesis = text_of("nemesis"), preset = text_of("preset");
+  const bool has_usual_faults = nemesis.empty() && preset.empty();
+  const auto allows = [&](const char* group) {
+    return cli::allows_fault_group(group, nemesis, preset, text_of("without"));
+  };
+  const bool may_upgrade = has_usual_faults ? run.options.contains("upgrade-to") : allows("upgrade");
+  if (!may_upgrade && !has_schedule && !run.is_trial) run = without_upgrade(std::move(run));
+  const bool may_skew = !has_schedule && preset.empty() && (has_usual_faults || allows("clock"));
+  if (!may_skew && (text_of("clock-skew") == "auto" || text_of("clock-skew") == "random"))
+    run.options.erase("clock-skew");
+  if (nemesis == "none" && !has_schedule) run.options.erase("require-faults");
   if (!has_schedule && !run.options.contains("nemesis")) return run;
   std::vector<std::string> groups = has_schedule ? std::vector<std::string>() : split(run.options.at("nemesis"), ',');
   if (run.options.contains("actions")) groups.emplace_back("actions");

@@ -184,7 +184,7 @@ Result<PlacedNodes> place_at_endpoints(const Request& asked, const TestedSystem&
   placed.extension = deployment;
   OptionList& options = placed.options = disturbance.value().options;
   options.insert(options.end(), access.value().options.begin(), access.value().options.end());
-  options.insert(options.end(), {asked.endpoints, asked.max_outage});
+  options.insert(options.end(), {asked.endpoints, asked.max_outage, asked.yes.cleared()});
   if (plan.acts()) options.insert(options.end(), {asked.quiet_for, asked.allow_quorum_loss, asked.dry_run});
   if (system.description || system.row->facts.name == "etcd")
     options.insert(options.end(), {asked.cluster, asked.expect_voters});

@@ -108,7 +108,9 @@ Result<PlacedNodes> place_on_hosts(const Request& asked, const TestedSystem& sys
                      .is_private = true,
                      .extension = deployment};
   placed.defaults.nodes.set(inventory.value().nodes.size());
-  placed.options.push_back(asked.inventory.with(std::filesystem::absolute(asked.inventory())));
+  // A user who repeats the run is asked for consent again.
+  placed.options.insert(placed.options.end(),
+                        {asked.inventory.with(std::filesystem::absolute(asked.inventory())), asked.yes.cleared()});
   return placed;
 }
 

@@ -92,7 +92,7 @@ Result<campaign::HuntOffer> offer_of(campaign::Matrix& matrix, const SavedFindin
   offer.recovery_limit = system.recovery_limit;
   offer.usual_nodes = system.nodes;
   for (const std::string& workload : offer.workloads) {
-    run.options = campaign::HuntPlanner::sampled_options(matrix, workload);
+    run = {.target = run.target, .options = campaign::HuntPlanner::sampled_options(matrix, workload)};
     if (auto fine = possible(matrix, run, console); !fine) return fine.error();
   }
   std::vector<runner::RunConfig> with_given_faults{with_named_faults(matrix, config.value())};

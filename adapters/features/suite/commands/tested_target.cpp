@@ -76,7 +76,8 @@ campaign::RunSpec run_without_faults(const campaign::Matrix& matrix) {
   const campaign::Hunt& hunt = *matrix.hunt;
   const std::string workload = hunt.workloads.empty() ? "" : hunt.workloads.front();
   campaign::RunSpec run{.target = hunt.target,
-                        .options = inherited_options(matrix.targets[hunt.target].options, ChildRun::trial, workload)};
+                        .options = inherited_options(matrix.targets[hunt.target].options, ChildRun::trial, workload),
+                        .is_trial = true};
   if (!workload.empty()) run.options["workload"] = workload;
   run.options["nemesis"] = "none";
   return run;
