@@ -274,10 +274,6 @@ bool shows_recovery(std::string_view f) {
   return std::ranges::count(local, f) == 0;
 }
 
-Result<Generator> replay(const Schedule& schedule, HasHappened happened) {
-  return replay(schedule, std::move(happened), {});
-}
-
 Result<Generator> replay(const Schedule& schedule, HasHappened happened, const Nodes& nodes) {
   return perform_script({schedule, std::move(happened), nodes});
 }

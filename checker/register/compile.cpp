@@ -1,6 +1,5 @@
 #include <algorithm>
 #include <limits>
-#include <numeric>
 #include <unordered_map>
 
 #include "meter.hpp"
@@ -232,12 +231,6 @@ RegisterProblem compile(const History& history, std::span<const OperationIndex> 
   HistoryCompiler compiler(history, rules);
   registers::Meter meter(budget, [&] { return compiler.bytes(); });
   return compiler.run(operations, meter);
-}
-
-RegisterProblem compile(const History& history, const RegisterRules& rules) {
-  std::vector<OperationIndex> operations(history.operation_count());
-  std::iota(operations.begin(), operations.end(), 0);
-  return compile(history, operations, rules);
 }
 
 }  // namespace faultline

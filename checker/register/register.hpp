@@ -77,8 +77,6 @@ struct RegisterRules {
 // back.
 RegisterProblem compile(const History& history, std::span<const OperationIndex> operations, const RegisterRules& rules,
                         const Budget& budget = {});
-// Every operation of a history about one object.
-RegisterProblem compile(const History& history, const RegisterRules& rules);
 
 enum class RegisterEngine : std::uint8_t { automatic, zones, frontier, depth_first };
 

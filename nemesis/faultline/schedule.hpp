@@ -131,10 +131,9 @@ inline constexpr Duration punctuality = std::chrono::milliseconds(50);
 // that is late happens at once, and keeps its duration. Invocations
 // carry the extra `decision`, and `on` with the trigger if there is one. Without `happened`, a schedule that waits for
 // frames, calls, roles or log lines is refused, naming the decisions.
-Result<Generator> replay(const Schedule& schedule, HasHappened happened = {});
-// The same for a schedule with relative victims, which needs the cluster's nodes. A recovery is seen only if the generator
+// A schedule with relative victims needs the cluster's nodes. A recovery is seen only if the generator
 // is told of the clients' events too, as under any(); under on_nemesis() each such wait takes its whole time.
-Result<Generator> replay(const Schedule& schedule, HasHappened happened, const Nodes& nodes);
+Result<Generator> replay(const Schedule& schedule, HasHappened happened = {}, const Nodes& nodes = {});
 // The same, and it looks before anything can cure a stuck follower. Once the faults of an episode have ended, it invokes
 // `await-replicas`. Until that completes, it neither waits for recovery nor ends a silence, a trickle or a member change
 // that was requested once.

@@ -62,7 +62,6 @@ class CauseNamer {
   // Gives each cause a counterexample that ends with its earliest wrong answer.
   void prove_each_cause() {
     constexpr int most_attempts = 3;
-    may_prove_ = true;
     std::map<Group, int> attempts;
     for (const Burst& burst : bursts_) {
       if (leaders_.contains(group_of(burst)) || ++attempts[group_of(burst)] > most_attempts) continue;
@@ -227,7 +226,7 @@ class CauseNamer {
   [[nodiscard]] std::string clearer_witness(const Burst& first) const {
     constexpr Duration beyond_doubt = std::chrono::milliseconds(100);
     const Duration own = staleness(first.first());
-    if (!may_prove_ || first.is_loss || own >= beyond_doubt) return {};
+    if (first.is_loss || own >= beyond_doubt) return {};
     const WrongRead* clearest = &first.first();
     for (const Burst& burst : bursts_) {
       if (group_of(burst) != group_of(first)) continue;
@@ -269,7 +268,6 @@ class CauseNamer {
   const Losses losses_;
   const std::vector<Burst> bursts_;
   std::map<Group, Anomaly> leaders_;
-  bool may_prove_ = false;  // the options are those of the check
 };
 
 // A crash may be what exposed an anomaly, but it never excuses one.
@@ -299,12 +297,12 @@ bool is_worth_tracing(const History& history, const Verdict& verdict) {
   return !is_register || !history.notes().empty() || std::ranges::none_of(verdict.by_key, is_long);
 }
 
-void name_causes(const History& history, Verdict& verdict, const CheckOptions& options, bool may_add_anomalies) {
+void name_causes(const History& history, Verdict& verdict, const CheckOptions& options) {
   if (verdict.anomalies.empty()) return;
   if (can_analyse_reads(verdict) && is_worth_tracing(history, verdict)) {
     try {
       CauseNamer namer(history, verdict, options);
-      if (may_add_anomalies) namer.prove_each_cause();
+      namer.prove_each_cause();
       verdict.anomalies = namer.anomalies();
     } catch (const std::bad_alloc&) {
       // The violation is proved already, and must not become an unknown verdict.
@@ -319,17 +317,14 @@ void name_causes(const History& history, Verdict& verdict, const CheckOptions& o
 }  // namespace reports
 
 void name_lost_data(const History& history, Verdict& verdict, const CheckOptions& reached_with) {
-  if (!reached_with.elapsed) return reports::name_causes(history, verdict, reached_with, true);
+  if (!reached_with.elapsed) return reports::name_causes(history, verdict, reached_with);
   const Duration begun = reached_with.elapsed();
   CheckOptions options = reached_with;
   if (options.explain_limit < options.time_limit - begun) options.time_limit = begun + options.explain_limit;
-  reports::name_causes(history, verdict, options, true);
+  reports::name_causes(history, verdict, options);
   const Duration spent = reached_with.elapsed() - begun;
   verdict.explaining += spent;
   verdict.cost.time += spent;
 }
-
-// The initial value and the meaning of nil are not known here, so a new counterexample could be a false one.
-void name_lost_data(const History& history, Verdict& verdict) { reports::name_causes(history, verdict, {}, false); }
 
 }  // namespace faultline

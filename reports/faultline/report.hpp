@@ -201,10 +201,6 @@ struct ReportInput {
   std::optional<std::string> test_command = {};
 };
 
-// Gives the verdict's anomalies their causes, and calls lost what is proved to be lost. Call it once for a verdict. The
-// overload in causes.hpp also adds the earliest wrong answer of each cause.
-void name_lost_data(const History& history, Verdict& verdict);
-
 // 0 valid, 1 violation, 2 unknown, 3 harness failure, 130 interrupted.
 int exit_code(const ReportInput& input);
 // The first sentence of every format.

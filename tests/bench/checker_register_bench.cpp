@@ -4,6 +4,7 @@
 #include <benchmark/benchmark.h>
 
 #include "checker/register/register.hpp"
+#include "tests/checker/register/whole_history.hpp"
 #include "tests/support/synthetic.hpp"
 
 namespace faultline {

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "reports/causes.hpp"
 #include "reports/identity.hpp"
 #include "reports/outcome.hpp"
 #include "samples.hpp"
@@ -43,7 +44,7 @@ Anomaly first_anomaly_of(const char* model, const std::vector<std::pair<std::str
     EXPECT_TRUE(history.append(event).ok());
   }
   Verdict verdict = check(history, model).value();
-  name_lost_data(history, verdict);
+  name_lost_data(history, verdict, {});
   return verdict.anomalies.at(0);
 }
 

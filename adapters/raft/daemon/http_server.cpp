@@ -385,6 +385,4 @@ std::uint16_t HttpServer::port() const {
   return shared_->acceptor.local_endpoint(ignored).port();
 }
 
-std::size_t HttpServer::connections() const { return shared_->connections.size(); }
-
 }  // namespace faultline::raft::daemon

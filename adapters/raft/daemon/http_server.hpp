@@ -90,7 +90,6 @@ class HttpServer {
   HttpServer& operator=(const HttpServer&) = delete;
 
   [[nodiscard]] std::uint16_t port() const;  // the real one if 0 was asked for
-  [[nodiscard]] std::size_t connections() const;
 
  private:
   struct Shared;

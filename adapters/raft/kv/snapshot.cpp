@@ -75,8 +75,6 @@ View::View(View&&) noexcept = default;
 View& View::operator=(View&&) noexcept = default;
 View::~View() = default;
 
-LogIndex View::applied() const { return frozen_->applied; }
-
 std::uint64_t View::size() const {
   std::uint64_t size = head_bytes + frozen_->leases.size() * lease_bytes + frozen_->record_bytes + tail_bytes;
   for (const SessionState& session : frozen_->sessions) size += session_head_bytes + reply_of(session).size();

@@ -205,7 +205,7 @@ TEST(OwnModel, AgreesWithEveryPermutationWhateverItIsCalled) {
     if (verdict.kind != VerdictKind::invalid) continue;
     ++violations;
     EXPECT_TRUE(checked.value().certificate_verified) << round;
-    name_lost_data(history, verdict);
+    name_lost_data(history, verdict, {});
     EXPECT_EQ(verdict.anomalies.front().name, "no-legal-order") << round;
     EXPECT_EQ(render_terminal({.history = &history, .verdict = verdict}, {}).find("--model"), std::string::npos);
   }

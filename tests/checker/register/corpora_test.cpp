@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "engines.hpp"
+#include "tests/checker/register/whole_history.hpp"
 #include "tests/support/corpus.hpp"
 
 namespace faultline {

@@ -6,6 +6,7 @@
 #include <cstdlib>
 
 #include "engines.hpp"
+#include "tests/checker/register/whole_history.hpp"
 #include "tests/support/synthetic.hpp"
 
 namespace faultline {

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "oracle.hpp"
+#include "tests/checker/register/whole_history.hpp"
 #include "tests/support/synthetic.hpp"
 
 namespace faultline {

@@ -15,6 +15,7 @@
 #include "checker/register/order.hpp"
 #include "checker/register/prices/refuter.hpp"
 #include "oracle.hpp"
+#include "tests/checker/register/whole_history.hpp"
 #include "tests/support/cases.hpp"
 #include "tests/support/split_brain.hpp"
 

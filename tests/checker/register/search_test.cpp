@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "engines.hpp"
+#include "tests/checker/register/whole_history.hpp"
 #include "tests/support/synthetic.hpp"
 
 namespace faultline {

@@ -27,7 +27,6 @@ class View {
   View& operator=(View&&) noexcept;
   ~View();
 
-  [[nodiscard]] LogIndex applied() const;
   [[nodiscard]] std::uint64_t size() const;  // bytes that the Exporter will give
 
   struct Frozen;  // the room's own
