@@ -132,6 +132,11 @@ void HuntEngine::add_run(const PlannedRun& planned, EndedRun ended) {
     } else {
       record.regression = learn_suite_run(planner_.suite(), *planned.tests, run, tally_);
       planner_.learn_roles(run);
+      // It has only shown that the suite does not apply, and so is no run that lacks a verdict.
+      if (planner_.lacks_roles() && record.operations == 0 && record.outcome == Outcome::unknown) {
+        matrix_.runs.pop_back();
+        return (void)live::remove_tree(all_attempts).ok();
+      }
     }
   }
   if (retention_.keeps(record, adopt_findings(record, directory, landmarks))) {

@@ -57,6 +57,7 @@ class HuntPlanner {
   void learn(const PlannedRun& run, const Record& record, const Value& landmarks);
   // Without a probe for roles, one run of tests has to show that the messages are a Raft's. Until then no other begins.
   void learn_roles(const SuiteRun& run);
+  [[nodiscard]] bool lacks_roles() const { return roles_ == Roles::hidden; }
 
   // The time that a run needs beside its faults. Until one has ended, the least that it can be.
   [[nodiscard]] Duration overhead(Duration left) const;

@@ -459,6 +459,7 @@ void SuitePlanner::learn_whether_testable(const SuiteRun& run) {
 void SuitePlanner::set_common_lack(const std::string& lack) {
   for (SuiteCase& one : cases_) {
     if (one.lack == common_lack_) one.lack = lack;
+    if (!lack.empty()) one.is_undecided = false;
   }
   common_lack_ = lack;
   review();

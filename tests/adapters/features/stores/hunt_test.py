@@ -189,6 +189,15 @@ class Hunts(WithStore):
         self.assertEqual([run['planned']['stage'] for run in after].count('usual settings'), 1)
         self.expect(f'faultline hunt {self.SHORT} --set plant=window --out {directory}', 64, 'another plan')
 
+    def test_slow_the_run_that_shows_that_the_suite_does_not_apply_is_not_counted(self):
+        self.sh('faultline init toy')
+        for budget in (30, 90):
+            self.sh(f'faultline hunt --system toy --budget {budget}s --parallel 1 --out h{budget}')
+            if 'needs each node' in self.said:
+                break
+        self.assertIn("the suite needs each node's role and term", self.said)
+        self.assertNotIn('suite', [run['stage'] for run in (line['planned'] for line in self.results(f'h{budget}'))])
+
     def test_slow_every_run_without_a_verdict_is_kept(self):
         self.write('hunt.toml', 'hunt.target = "store"\n[targets.store]\nsystem = "system.toml"\nnemesis = "kill"\n'
                                 'time-limit = "1s"\ncheck-time-limit = "1us"\n')
