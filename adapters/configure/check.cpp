@@ -11,7 +11,8 @@ OptionList resolve_check(const Request& asked, const ChosenFaults& faults) {
                      asked.memory_limit,
                      asked.threads,
                      asked.landmarks,
-                     asked.out};
+                     asked.out,
+                     asked.ignore_unused.cleared()};
   if (asked.online()) options.push_back(asked.keep_going);
   return options;
 }

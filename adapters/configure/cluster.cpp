@@ -44,6 +44,9 @@ Result<OptionList> daemon_options(const RunBasis& run, const WorkloadInfo& workl
   const runner::Placement& placement = run.placed.placement;
   const live::TargetFacts& facts = run.system.row->facts;
   if (run.system.description || !placement.is_supervised) return OptionList();
+  const auto is_of_etcd = [](const std::string& key) { return key.starts_with("etcd."); };
+  if (facts.name != "etcd" && std::ranges::any_of(asked.keys_of_set, is_of_etcd))
+    return Error::bad_input("--set etcd.FLAG applies only to etcd", "add --target etcd, or use --server-flags");
   if (facts.is_one_server || !placement.is_this_machine) return OptionList{asked.server_flags};
   const auto binary = with_whole_paths(asked.binary);
   if (!binary) return binary.error();
@@ -138,8 +141,9 @@ Result<ChosenCluster> resolve_cluster(const RunBasis& run, const WorkloadInfo& w
   auto options = daemon_options(run, workload, preset);
   if (!options) return options.error();
   OptionList& all = options.value();
-  all.insert(all.end(), {nodes, reads, asked.fsync, asked.deterministic, asked.seed,
-                         first_of(asked.recovers_within, defaults.value().recovers_within)});
+  all.insert(all.end(),
+             {nodes, reads.idle_if(workload.objects == Objects::locks), asked.fsync.idle_if(!is_supervised),
+              asked.deterministic, asked.seed, first_of(asked.recovers_within, defaults.value().recovers_within)});
   if (is_supervised)
     all.insert(all.end(), {asked.network, first_of(asked.gomaxprocs, preset.gomaxprocs), asked.fails_over_within});
   if (std::ranges::contains(paths, "lease")) all.push_back(asked.max_clock_drift);

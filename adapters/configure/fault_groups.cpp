@@ -114,11 +114,11 @@ Result<FaultGroups> resolve_fault_groups(const RunBasis& run, const runner::RunC
   }
   if (!system.placement.can_supervise_disks && std::ranges::contains(groups.names, "power"))
     groups.keys["power.mechanism"] = "image";
-  groups.options = {groups.names.empty() ? asked.nemesis.with("none") : asked.nemesis.with(groups.names), asked.mark};
   const bool has_faults =
       !groups.names.empty() || run.schedule != nullptr || run.has_preset() || run.placed.runs_commands;
-  if (has_faults || !asked.is_typed(asked.require_faults))
-    groups.options.push_back(first_of(asked.require_faults, asked.require_faults.with(usually_required(run))));
+  groups.options = {
+      groups.names.empty() ? asked.nemesis.with("none") : asked.nemesis.with(groups.names), asked.mark,
+      first_of(asked.require_faults, asked.require_faults.with(usually_required(run))).idle_if(!has_faults)};
   const auto of_upgrades = can_upgrade(run, usual) ? upgrade_options(run) : OptionList();
   if (!of_upgrades) return of_upgrades.error();
   groups.options.append_range(of_upgrades.value());

@@ -55,6 +55,7 @@ Result<ChosenFaults> random_faults(const RunBasis& run, const runner::RunConfig&
       keys_with_effect(run, faults.keys, faults.config.packages, config.mvcc && !asked.nemesis.is_given());
   if (!keys) return keys.error();
   faults.keys = keys.value();
+  std::erase_if(faults.config.intervals, [&](const auto& interval) { return !faults.config.has(interval.first); });
   return faults;
 }
 
@@ -78,8 +79,8 @@ Result<ChosenFaults> resolve_faults(const RunBasis& run, const runner::RunConfig
   ChosenFaults& chosen = faults.value();
   chosen.config.missing.insert(chosen.config.missing.begin(), groups.missing.begin(), groups.missing.end());
   // A run.toml has `auto` or `random` unasked, and may be given other faults.
-  if (!parse_duration(run.asked.clock_skew()) && !run.asked.is_typed(run.asked.clock_skew))
-    chosen.options.insert(chosen.options.begin(), run.asked.clock_skew.cleared());
+  if (!parse_duration(run.asked.clock_skew()))
+    chosen.options.insert(chosen.options.begin(), run.asked.clock_skew.cleared().idle_if(true));
   return faults;
 }
 

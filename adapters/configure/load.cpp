@@ -68,7 +68,8 @@ Result<OptionList> resolve_load(const RunBasis& run, const WorkloadInfo& workloa
   }
   OptionList options{first_of(asked.concurrency, preset.concurrency, mvcc.defaults.concurrency, usual.concurrency),
                      first_of(asked.keys, preset.keys, mvcc.defaults.keys, usual.keys,
-                              workload.name == "long-fork" ? asked.keys.with(20) : asked.keys),
+                              workload.name == "long-fork" ? asked.keys.with(20) : asked.keys)
+                         .idle_if(workload.objects == Objects::accounts),
                      first_of(asked.rate, placed.rate, preset.rate, mvcc.defaults.rate, usual.rate),
                      first_of(asked.time_limit, placed.time_limit, usual.time_limit),
                      first_of(asked.cold_keys, preset.cold_keys, usual.cold_keys),
@@ -130,7 +131,10 @@ Result<void> check_keys_and_values(const runner::RunConfig& config) {
   if (config.has_cold_keys && (config.workload.objects != Objects::values || is_of_maelstrom(config.workload)))
     return Error::bad_input(fmt::format("--cold-keys cannot be used with the workload {}", config.workload.name),
                             "choose register, cas-register or kv-append");
-  if (config.deletes_cold_keys && !config.system.description)
+  const auto& described = config.system.description;
+  const bool may_delete =
+      described && (described->client.requests().empty() || described->client.requests().contains("delete"));
+  if (config.deletes_cold_keys && !may_delete)
     return Error::bad_input("--cold-keys delete requires a described system whose client knows `delete`",
                             "use --cold-keys read; the workload mvcc deletes keys of etcd and raftd");
   return {};

@@ -73,7 +73,8 @@ Result<RunConfig> completed(const RunBasis& run, RunConfig config, Decided decid
     config.extensions.push_back(guest.extension);
     decided = decided.with(guest.faults.options, guest.faults.keys);
   }
-  if (auto all_used = refuse_unused(run, decided.options); !all_used) return all_used.error();
+  config.unused_options = unused_options(run, decided.options);
+  if (!config.unused_options.empty() && !run.asked.ignore_unused()) return config.unused_options.front().second;
   config.toml = decided.request(run.system).to_toml();
   return config;
 }

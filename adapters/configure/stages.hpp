@@ -2,7 +2,8 @@
 //
 // A stage returns the options that it has used, with the values that it has decided on. Together these are the
 // run.toml, and the RunConfig is made of them alone. So an option that no stage returns cannot have an effect, and is
-// refused. One that is used, but must not be stored, is returned cleared.
+// refused. One that is used, but must not be stored, is returned cleared. One that is stored, but not used,
+// is returned idle.
 //
 // A Request with the name `defaults` is not the user's: it has the values that hold where the user has given none.
 #pragma once
@@ -152,6 +153,7 @@ runner::CheckConfig check_config(const Request& stored);
 
 // --- unused_options.cpp
 
-Result<void> refuse_unused(const RunBasis& run, const OptionList& used);
+// An option may be listed twice. Its first error is the more helpful one.
+std::vector<runner::UnusedOption> unused_options(const RunBasis& run, const OptionList& returned);
 
 }  // namespace faultline::cli

@@ -55,7 +55,7 @@ Result<systems::Description> find_description(const Request& asked) {
     return Error::bad_input(fmt::format("--system {}: there is no such description", path),
                             fmt::format("did you mean '--target {}'?", path));
   if (asked.system.is_given() && asked.target.is_given())
-    return Error::bad_input("--target applies only to built-in targets", "with --system, set it in the description");
+    return Error::bad_input("--target applies only to built-in targets", "remove it or --system");
   return systems::read_description(path, asked.parameters);
 }
 

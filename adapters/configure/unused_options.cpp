@@ -1,6 +1,8 @@
-// Refuses an option that the user has chosen, and no stage has used. The advice only words that: an option without any
+// Finds each option that the user has chosen, and no stage has used. The advice only words that: an option without any
 // is refused too.
 #include <fmt/format.h>
+
+#include <ranges>
 
 #include "adapters/options/choices.hpp"
 #include "stages.hpp"
@@ -19,6 +21,7 @@ std::vector<Advice> advice_for_options(const Request& asked) {
       {{asked.keep_going}, "requires --online", "add --online, or remove it"},
       {{asked.prepare_for}, "requires --schedule"},
       {{asked.require_faults}, "has no effect in a run without faults", "name them with --nemesis, or remove it"},
+      {{asked.reads, asked.keys}, "has no effect on this workload", "choose another one, or remove it"},
       {{asked.guest_path}, "requires --deterministic"},
       {{asked.preset}, "cannot be used with --schedule or --endpoints", "remove one of them"},
       {{asked.aim, asked.recovery_time, asked.election_time, asked.episodes, asked.experience, asked.without},
@@ -29,7 +32,7 @@ std::vector<Advice> advice_for_options(const Request& asked) {
        "add --preset hunt and remove those two, or remove --episode"},
       {{asked.clock_skew},
        "has no effect with --preset or --schedule, or if clock is not among the faults of this run",
-       "add clock to --nemesis, or remove it"},
+       "name clock in --nemesis, or remove it"},
       {{asked.mvcc, asked.avoid}, "requires the workload mvcc", "add --workload mvcc, or remove it"},
       {{asked.ttl}, "requires the workload lock, fenced-lock or lease", "choose one of them, or remove it"},
       {{asked.maelstrom}, "requires --target maelstrom"},
@@ -44,7 +47,7 @@ std::vector<Advice> advice_for_options(const Request& asked) {
        "remove it; a description or an inventory names its own program"},
       {{asked.upgrade_to},
        "has no effect unless faultline starts the nodes of a cluster, and upgrade is among the faults",
-       "allow that fault, as with --nemesis upgrade, or remove it"},
+       "add upgrade to --nemesis, or to --test in a suite; or remove it"},
       {{asked.rollback},
        "has no effect in a run without an upgrade",
        "name the next version with --upgrade-to and allow the fault upgrade, or remove it"},
@@ -80,22 +83,23 @@ std::vector<Advice> advice_for_options(const Request& asked) {
 
 }  // namespace
 
-Result<void> refuse_unused(const RunBasis& run, const OptionList& used) {
+std::vector<runner::UnusedOption> unused_options(const RunBasis& run, const OptionList& returned) {
   const Request& asked = run.asked;
-  const auto is_unused = [&](const Option& option) {
-    return (option.is_chosen() || asked.is_typed(option)) && !std::ranges::contains(used, option.name(), &Option::name);
+  std::vector<runner::UnusedOption> unused;
+  const auto add_if_unused = [&](const Option& option, const std::string& reason, const char* remedy) {
+    auto same = returned | std::views::filter([&](const Option& one) { return one.name() == option.name(); });
+    const bool is_demanded = asked.is_typed(option) || (option.is_chosen() && same.empty());
+    if (is_demanded && std::ranges::all_of(same, &Option::is_idle))
+      unused.emplace_back(option.name(), Error::bad_input(fmt::format("--{} {}", option.name(), reason), remedy));
   };
   for (const auto& [options, reason, remedy] : advice_for_options(asked)) {
-    if (const auto unused = std::ranges::find_if(options, is_unused); unused != options.end())
-      return Error::bad_input(fmt::format("--{} {}", unused->name(), reason), remedy);
+    for (const Option& option : options) add_if_unused(option, reason, remedy);
   }
   const runner::Placement& placement = run.placed.placement;
-  for (const OptionSpec& row : asked.verb->options) {
-    if (!is_unused(asked[row.name])) continue;
-    const std::string where = placement.is_default() ? "in this run" : "with " + placement.name;
-    return Error::bad_input(fmt::format("--{} has no effect {}", row.name, where), "remove it");
-  }
-  return {};
+  const std::string where = placement.is_default() ? "in this run" : "with " + placement.name;
+  for (const OptionSpec& row : asked.verb->options)
+    add_if_unused(asked[row.name], "has no effect " + where, "remove it");
+  return unused;
 }
 
 }  // namespace faultline::cli

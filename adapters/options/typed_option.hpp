@@ -50,13 +50,19 @@ class Option {
     copy.unset();
     return copy;
   }
+  // A stage returns an option like this if run.toml has it although the run has no use for it.
+  [[nodiscard]] auto idle_if(this auto copy, bool is_idle) {
+    copy.is_idle_ = is_idle;
+    return copy;
+  }
+  [[nodiscard]] bool is_idle() const { return is_idle_; }
 
  private:
   friend struct Request;
   void set_text(const std::string& text);
 
   std::string_view name_, fallback_;
-  bool is_flag_;
+  bool is_flag_, is_idle_ = false;
   std::optional<std::string> text_;
 };
 

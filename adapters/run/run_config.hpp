@@ -130,6 +130,8 @@ struct CheckConfig {
   bool writes_landmarks = false;
 };
 
+using UnusedOption = std::pair<std::string, Error>;  // its name, and why it has no effect
+
 struct RunConfig {
   SystemConfig system;
   FaultConfig faults;
@@ -151,9 +153,10 @@ struct RunConfig {
   std::size_t value_size = 0;  // zero: values are not padded
 
   bool is_deterministic = false;
-  std::filesystem::path out = "runs";  // where run directories go
-  std::string toml;                    // this configuration as the run.toml that repeats the run
-  bool is_private = false;             // Only its owner may read the run directory.
+  std::filesystem::path out = "runs";             // where run directories go
+  std::string toml;                               // this configuration as the run.toml that repeats the run
+  std::vector<UnusedOption> unused_options = {};  // Only --ignore-unused leaves any.
+  bool is_private = false;                        // Only its owner may read the run directory.
 
   MakeWorkload make_workload = {};                                   // in place of the built-in workloads
   live::HealNode heal_node = {};                                     // for what dead runs have left on other machines

@@ -23,3 +23,4 @@ set_tests_properties(release.a_night_builds_its_package_once PROPERTIES TIMEOUT 
 foreach(campaign smoke nightly etcd)
   add_test(NAME campaigns.${campaign}_is_a_plan COMMAND faultline campaign ${CMAKE_CURRENT_SOURCE_DIR}/${campaign}.toml --dry-run)
 endforeach()
+faultline_user_tests(campaigns shared_options)

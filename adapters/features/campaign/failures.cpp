@@ -109,7 +109,7 @@ bool CampaignEngine::start_version(Job& job) {
   job.allowed = needed;
   const std::string& path = versions[job.probe].path;
   const bool searched = fs::is_directory(path, ignored);
-  std::vector<std::string> words = command_of(matrix_, without_idle_keys(with_seed_of(job.directory, *job.spec)));
+  std::vector<std::string> words = child_command(matrix_, with_seed_of(job.directory, *job.spec));
   words.insert(words.end(), {"--out", (job.folder / "versions").string()});
   ChildCommand command = own_command(std::move(words));
   if (searched) {

@@ -14,7 +14,7 @@ namespace {
 namespace fs = std::filesystem;
 
 ChildCommand command_for(const Matrix& matrix, const RunJob& job, const fs::path& out) {
-  std::vector<std::string> words = command_of(matrix, without_idle_keys(job.spec));
+  std::vector<std::string> words = child_command(matrix, job.spec);
   words.insert(words.end(), {"--out", out.string()});
   if (!matrix.simulated(job.spec) && !job.spec.options.contains("memory-limit")) {
     const std::uint64_t mebibytes = std::max<std::uint64_t>(64, (default_memory_limit() / job.at_once) >> 20);

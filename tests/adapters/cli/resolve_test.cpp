@@ -111,9 +111,18 @@ TEST_F(Resolve, AStoredRunWithAnIdleRollbackStillOpens) {
 }
 
 TEST_F(Resolve, ACopyOfARunTomlTakesOtherFaultsAndAnotherWorkloadAlthoughItHasEveryDefault) {
-  std::ofstream(folder_ / "run.toml") << resolved("--seed 1 --nemesis clock --workload lease").value().toml;
+  std::ofstream(folder_ / "run.toml")
+      << resolved("--seed 1 --nemesis clock --workload lease --set nemesis.clock.interval=2s").value().toml;
   const auto changed = resolved("HERE/run.toml --nemesis none --workload set");
   EXPECT_TRUE(changed.ok()) << changed.error().to_string();
+}
+
+TEST_F(Resolve, AnUnusedOptionThatIsIgnoredIsNamedAndChangesNothing) {
+  const auto config = resolved("--seed 1 --nemesis kill --ttl 3s --upgrade-to /bin/true --ignore-unused").value();
+  EXPECT_EQ(config.toml, resolved("--seed 1 --nemesis kill").value().toml);
+  std::set<std::string> unused;
+  for (const auto& [name, error] : config.unused_options) unused.insert(name);
+  EXPECT_EQ(unused, (std::set<std::string>{"ttl", "upgrade-to"}));
 }
 
 TEST_F(Resolve, TheUserBeatsAPresetBeatsTheDescriptionBeatsTheDefault) {
@@ -142,7 +151,8 @@ TEST_F(Resolve, EachOptionChangesTheRunOrIsRefused) {
   for (const std::string base : {"--seed 1 --nemesis kill", "--seed 1 --endpoints http://127.0.0.1:1"}) {
     const std::string usual = resolved(base).value().toml;
     for (const OptionSpec& row : find_verb("run")->options) {
-      if (row.name == "yes" || base.contains(row.name)) continue;  // Consent is never stored.
+      if (row.name == "yes" || row.name == "ignore-unused" || base.contains(row.name))
+        continue;  // They are never stored.
       const auto config = resolved(base + " --" + std::string(row.name) + "=" + other_value(row));
       EXPECT_TRUE(!config || config.value().toml != usual) << base << " --" << row.name;
     }
@@ -168,6 +178,11 @@ TEST_F(Resolve, AnOptionThatNoStageUsesIsRefusedByItsName) {
       {"--endpoints http://127.0.0.1:1 --network auto", "--network has no effect"},
       {"--nemesis kill --clock-skew auto", "--clock-skew has no effect"},
       {"--nemesis none --require-faults each", "--require-faults has no effect"},
+      {"--workload lock --reads local", "--reads has no effect"},
+      {"--workload bank --keys 3", "--keys has no effect"},
+      {"--endpoints http://127.0.0.1:1 --fsync always", "--fsync has no effect"},
+      {"--preset hunt --without kill --set nemesis.kill.target=all", "--set nemesis.kill.target has no effect"},
+      {"--set etcd.snapshot-count=5", "--set etcd.FLAG applies only to etcd"},
       {"--yes", "--yes applies only"},
       {"--nemesis kill --rollback", "--rollback has no effect"},
       {"--system HERE --rollback", "--rollback has no effect"},

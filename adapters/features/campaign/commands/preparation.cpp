@@ -8,12 +8,12 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <ranges>
 #include <set>
 
 #include "adapters/cli/run/features.hpp"
 #include "adapters/features/simulator/commands/simulated.hpp"
 #include "adapters/options/catalogue.hpp"
-#include "adapters/options/choices.hpp"
 #include "adapters/options/password.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
@@ -27,15 +27,13 @@ using campaign::Matrix;
 using campaign::RunSpec;
 
 Result<Request> settings_of(const Matrix& matrix, const RunSpec& run) {
-  RunSpec seeded = without_idle_keys(run);
+  RunSpec seeded = run;
   seeded.has_fresh_seed = false;  // A configuration needs one, and any will do.
-  std::vector<std::string> words = campaign::command_of(matrix, seeded);
+  std::vector<std::string> words = campaign::child_command(matrix, seeded);
   const VerbSpec& verb = *find_verb(words[0]);
   words.erase(words.begin());
   auto asked = Request::parse(verb, words);
-  if (!asked || !run.is_trial) return asked;
-  campaign::Options given = matrix.targets[run.target].options;
-  asked.value().upgrades_later = allows_fault_group("upgrade", given["nemesis"], "hunt", given["without"]);
+  if (asked) asked.value().upgrades_later = run.upgrades_later;
   return asked;
 }
 
@@ -64,6 +62,20 @@ Result<std::optional<runner::RunConfig>> possible(const Matrix& matrix, const Ru
   const auto plan = runner::plan_run(config.value());
   if (!plan) return plan.error();
   return std::optional(config.value());
+}
+
+std::optional<TargetError> option_unused_by_all(const Matrix& matrix, const std::vector<ConfiguredRun>& runs) {
+  for (const auto& [run, config] : runs) {
+    for (const auto& [name, error] : config.unused_options) {
+      const bool is_of_target = matrix.targets[run.target].options.contains(name);
+      const auto uses_it = [&](const ConfiguredRun& other) {
+        return (other.first.target == run.target || !is_of_target) && other.first.options.contains(name) &&
+               !std::ranges::contains(std::views::keys(other.second.unused_options), name);
+      };
+      if (std::ranges::none_of(runs, uses_it)) return TargetError{run.target, error};
+    }
+  }
+  return std::nullopt;
 }
 
 // Only contents count, so that a checkout may move.

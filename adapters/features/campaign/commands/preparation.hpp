@@ -13,6 +13,10 @@ Result<Request> settings_of(const campaign::Matrix& matrix, const campaign::RunS
 // What `run` or `sim` would say to it. Returns the configuration of a live run.
 Result<std::optional<runner::RunConfig>> possible(const campaign::Matrix& matrix, const campaign::RunSpec& run,
                                                   Console& console);
+using ConfiguredRun = std::pair<campaign::RunSpec, runner::RunConfig>;
+using TargetError = std::pair<std::size_t, Error>;
+// An option that runs share is refused only if none of them uses it.
+std::optional<TargetError> option_unused_by_all(const campaign::Matrix& matrix, const std::vector<ConfiguredRun>& runs);
 // See Matrix::tested. Empty without a live run.
 std::string digest_of_tested(const std::vector<runner::RunConfig>& configs);
 // Warns of each [[known]] table whose date has passed.

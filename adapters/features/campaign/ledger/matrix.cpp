@@ -10,7 +10,6 @@
 #include <algorithm>
 #include <set>
 
-#include "adapters/options/choices.hpp"
 #include "history/base/fnv.hpp"
 #include "matrix_file.hpp"
 #include "run_options.hpp"
@@ -309,39 +308,20 @@ std::vector<std::string> command_of(const Matrix& matrix, const RunSpec& run) {
   return words;
 }
 
-RunSpec without_upgrade(RunSpec run) {
-  run.options.erase("upgrade-to");
-  run.options.erase("rollback");
-  return run;
-}
-
-RunSpec without_idle_keys(RunSpec run) {
-  if (run.options.contains("workload")) {
-    const auto workload = find_workload(run.options.at("workload"));
-    if (workload && !are_held(workload.value().objects)) run.options.erase("ttl");
-  }
-  const bool has_schedule = run.options.contains("schedule");
-  const auto text_of = [&run](const char* name) { return run.options.contains(name) ? run.options.at(name) : ""; };
-  const std::string nemesis = text_of("nemesis"), preset = text_of("preset");
-  const bool has_usual_faults = nemesis.empty() && preset.empty();
-  const auto allows = [&](const char* group) {
-    return cli::allows_fault_group(group, nemesis, preset, text_of("without"));
+std::vector<std::string> child_command(const Matrix& matrix, RunSpec run) {
+  const auto names = [given = run.options](const char* option, const std::string& group) {
+    return given.contains(option) && std::ranges::contains(split(given.at(option), ','), group);
   };
-  const bool may_upgrade = has_usual_faults ? run.options.contains("upgrade-to") : allows("upgrade");
-  if (!may_upgrade && !has_schedule && !run.is_trial) run = without_upgrade(std::move(run));
-  const bool may_skew = !has_schedule && preset.empty() && (has_usual_faults || allows("clock"));
-  if (!may_skew && (text_of("clock-skew") == "auto" || text_of("clock-skew") == "random"))
-    run.options.erase("clock-skew");
-  if (nemesis == "none" && !has_schedule) run.options.erase("require-faults");
-  if (!has_schedule && !run.options.contains("nemesis")) return run;
-  std::vector<std::string> groups = has_schedule ? std::vector<std::string>() : split(run.options.at("nemesis"), ',');
-  if (run.options.contains("actions")) groups.emplace_back("actions");
+  const bool has_schedule = run.options.contains("schedule"), has_groups = run.options.contains("nemesis");
+  const bool has_actions = run.options.contains("actions");
   std::erase_if(run.options, [&](const auto& option) {
     const std::vector<std::string> parts = split(option.first, '.');
-    return parts.size() == 3 && parts[0] == "nemesis" && parts[2] != "mechanism" &&
-           std::ranges::count(groups, parts[1]) == 0;
+    if (parts.size() != 3 || parts[0] != "nemesis" || parts[2] == "mechanism") return false;
+    if (parts[1] == "actions" && has_actions) return false;
+    return has_schedule || names("without", parts[1]) || (has_groups && !names("nemesis", parts[1]));
   });
-  return run;
+  if (!matrix.simulated(run)) run.options["ignore-unused"] = "true";
+  return command_of(matrix, run);
 }
 
 }  // namespace faultline::campaign

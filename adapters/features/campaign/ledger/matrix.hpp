@@ -77,7 +77,7 @@ struct RunSpec {
   std::uint64_t seed = 0;
   Options options;              // with workload and nemesis
   bool has_fresh_seed = false;  // The run chooses one, and `seed` is only its number in the cell.
-  bool is_trial = false;        // It is only configured, to learn what the system offers.
+  bool upgrades_later = false;  // See Request.
 };
 
 struct Cell {
@@ -125,10 +125,9 @@ Result<std::vector<KnownFinding>> read_known_findings(std::string_view path, std
 // What follows `faultline`, but for --json and --out.
 std::vector<std::string> command_of(const Matrix& matrix, const RunSpec& run);
 
-// A key of `set` holds for all runs of a matrix, but `run` refuses one for a fault that it does not have. The same goes
-// for the options of some faults, and for `ttl` and a workload without leases.
-RunSpec without_idle_keys(RunSpec run);
-RunSpec without_upgrade(RunSpec run);
+// As a run is started. It shares its options with other runs, so it ignores those that it has no use for, and is not given
+// the keys of faults that it does not have.
+std::vector<std::string> child_command(const Matrix& matrix, RunSpec run);
 
 inline bool is_deterministic(const RunSpec& run) {
   return run.options.contains("deterministic") && run.options.at("deterministic") == "true";

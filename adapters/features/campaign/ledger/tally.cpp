@@ -82,7 +82,7 @@ std::string repro_of(const Matrix& matrix, const Record& record, const Finding& 
   const std::string& kept = record.measured.directory;
   if (kept.empty()) {
     std::string command = called_as();
-    for (const std::string& word : command_of(matrix, without_idle_keys(run))) command += " " + shell_word(word);
+    for (const std::string& word : child_command(matrix, run)) command += " " + shell_word(word);
     return command;
   }
   std::string command =

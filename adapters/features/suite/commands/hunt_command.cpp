@@ -91,10 +91,16 @@ Result<campaign::HuntOffer> offer_of(campaign::Matrix& matrix, const SavedFindin
   offer.longest_failover = runner::longest_failover(system);
   offer.recovery_limit = system.recovery_limit;
   offer.usual_nodes = system.nodes;
+  std::vector<ConfiguredRun> runs{{run, config.value()}};
   for (const std::string& workload : offer.workloads) {
     run = {.target = run.target, .options = campaign::HuntPlanner::sampled_options(matrix, workload)};
-    if (auto fine = possible(matrix, run, console); !fine) return fine.error();
+    const auto fine = possible(matrix, run, console);
+    if (!fine) return fine.error();
+    runs.emplace_back(run, fine.value().value_or(runner::RunConfig()));
   }
+  // The run with the usual faults, which is not among these, may use --clock-skew.
+  runs.push_back({{.target = run.target, .options = {{"clock-skew", ""}}}, {}});
+  if (const auto unused = option_unused_by_all(matrix, runs)) return unused->second;
   std::vector<runner::RunConfig> with_given_faults{with_named_faults(matrix, config.value())};
   for (const auto& [name, reproducer] : regressions) {
     runner::RunConfig& test = with_given_faults.emplace_back(config.value());

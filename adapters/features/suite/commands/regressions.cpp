@@ -79,11 +79,12 @@ Result<void> offer_regressions(const SavedFindings& saved, const campaign::Matri
                                campaign::HuntOffer& offer) {
   constexpr std::size_t most_runs = 4;
   for (const auto& [name, reproducer] : saved) {
-    const campaign::Options options = regression_options(reproducer, matrix.targets[matrix.hunt->target].options);
-    const auto run = campaign::with_schedule({.id = name, .options = options}, out, reproducer.schedule());
-    if (!run) return run.error();
+    const auto schedule = campaign::write_schedule(out, name, reproducer.schedule());
+    if (!schedule) return schedule.error();
+    campaign::Options options = regression_options(reproducer, matrix.targets[matrix.hunt->target].options);
+    options["schedule"] = schedule.value();
     const std::size_t runs = (reproducer.rate.replays + 2) / (reproducer.rate.recurred + 1) + 1;
-    offer.regressions.insert(offer.regressions.end(), std::min(runs, most_runs), {name, run.value().options});
+    offer.regressions.insert(offer.regressions.end(), std::min(runs, most_runs), {name, options});
   }
   return {};
 }

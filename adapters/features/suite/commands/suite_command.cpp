@@ -62,11 +62,15 @@ Result<campaign::Matrix> matrix_of_suite(const Request& asked) {
                           .hunt = chosen_runs(asked)};
 }
 
-Result<SuiteSubject> subject_of(const campaign::Matrix& matrix, Console& console) {
-  const campaign::RunSpec run = run_without_faults(matrix);
+Result<SuiteSubject> subject_of(const campaign::Matrix& matrix, const std::vector<campaign::ChosenVariant>& variants,
+                                Console& console) {
+  campaign::RunSpec run = run_without_faults(matrix);
+  run.upgrades_later &=
+      std::ranges::any_of(variants, [](const auto& one) { return one.needs.groups.contains("upgrade"); });
   const auto checked = possible(matrix, run, console);
   if (!checked) return checked.error();
   const runner::RunConfig config = checked.value().value_or(runner::RunConfig());
+  if (!config.unused_options.empty()) return config.unused_options.front().second;
   if (auto fine = runner::refuse_missing_faults(with_named_faults(matrix, config)); !fine) return fine.error();
   return suite_subject(matrix.targets[run.target].options, settings_of(matrix, run).value(), config,
                        hunted_workloads(matrix, config));
@@ -227,7 +231,7 @@ int suite_command(const Request& asked, Console& console) {
     return 0;
   }
   auto plan = matrix_of_suite(asked);
-  const auto subject = plan ? subject_of(plan.value(), console) : plan.error();
+  const auto subject = plan ? subject_of(plan.value(), variants.value(), console) : plan.error();
   if (!subject) return fail(subject.error(), console);
   campaign::Matrix& matrix = plan.value();
   auto planned = plan_suite(asked, matrix, enumerate_cases(variants.value(), subject.value().offer));

@@ -10,6 +10,7 @@
 #include "adapters/cli/check/model_option.hpp"
 #include "adapters/configure/stages.hpp"
 #include "adapters/features/suite/presets/episode_options.hpp"
+#include "adapters/options/choices.hpp"
 #include "adapters/options/inheritance.hpp"
 #include "adapters/run/model_program/command.hpp"
 #include "history/base/phrases.hpp"
@@ -75,9 +76,10 @@ campaign::Hunt chosen_runs(const Request& asked) {
 campaign::RunSpec run_without_faults(const campaign::Matrix& matrix) {
   const campaign::Hunt& hunt = *matrix.hunt;
   const std::string workload = hunt.workloads.empty() ? "" : hunt.workloads.front();
+  campaign::Options given = matrix.targets[hunt.target].options;
   campaign::RunSpec run{.target = hunt.target,
                         .options = inherited_options(matrix.targets[hunt.target].options, ChildRun::trial, workload),
-                        .is_trial = true};
+                        .upgrades_later = allows_fault_group("upgrade", given["nemesis"], "hunt", given["without"])};
   if (!workload.empty()) run.options["workload"] = workload;
   run.options["nemesis"] = "none";
   return run;

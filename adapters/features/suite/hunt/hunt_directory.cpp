@@ -13,7 +13,6 @@
 #include "adapters/features/suite/planning/order/nights.hpp"
 #include "adapters/features/suite/planning/suite_results.hpp"
 #include "adapters/platform/read_file.hpp"
-#include "adapters/run/schedule_file.hpp"
 #include "history/base/parse_number.hpp"
 #include "history/notes/stored_fields.hpp"
 #include "run_facts.hpp"
@@ -115,13 +114,12 @@ Result<void> write_hunt_state(const fs::path& directory, const HuntState& state,
   return write_file(directory / "hunt.json", to_json(state, tally));
 }
 
-Result<RunSpec> with_schedule(RunSpec run, const fs::path& directory, const Schedule& schedule) {
-  const fs::path file = directory / "work" / (run.id + ".json");
+Result<std::string> write_schedule(const fs::path& directory, const std::string& name, const Schedule& schedule) {
+  const fs::path file = directory / "work" / (name + ".json");
   std::error_code ignored;
   fs::create_directories(file.parent_path(), ignored);
   if (auto written = write_file(file, faultline::to_json(to_value(schedule)) + "\n"); !written) return written.error();
-  run.options["schedule"] = file.string();
-  return std::ranges::contains(runner::packages_of(schedule), "upgrade") ? run : without_upgrade(std::move(run));
+  return file.string();
 }
 
 std::optional<fs::path> unfinished_hunt_in(const fs::path& parent, const Matrix& matrix, const Shard& shard) {

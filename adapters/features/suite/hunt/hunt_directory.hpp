@@ -27,8 +27,9 @@ Result<std::optional<HuntState>> read_hunt_state(const std::filesystem::path& di
 Result<void> write_hunt_state(const std::filesystem::path& directory, const HuntState& state,
                               const FindingTally& tally);
 
-// Writes the schedule to work/ID.json, and returns the run that plays it.
-Result<RunSpec> with_schedule(RunSpec run, const std::filesystem::path& directory, const Schedule& schedule);
+// Writes the schedule of a run to work/NAME.json, and returns that path.
+Result<std::string> write_schedule(const std::filesystem::path& directory, const std::string& name,
+                                   const Schedule& schedule);
 
 // The newest hunt below `parent` that has this plan and shard, and has not used up its budget.
 std::optional<std::filesystem::path> unfinished_hunt_in(const std::filesystem::path& parent, const Matrix& matrix,

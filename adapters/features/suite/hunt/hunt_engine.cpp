@@ -72,9 +72,9 @@ void HuntEngine::start_next() {
   if (start_shrinking() || !planner_.has_next(left)) return;
   PlannedRun planned = planner_.next(left);
   if (planned.tests) {
-    const auto scheduled = with_schedule(planned.spec, folder_.path(), planned.tests->schedule);
-    if (!scheduled) return pool_.fail_with(scheduled.error());
-    planned.spec = scheduled.value();
+    const auto schedule = write_schedule(folder_.path(), planned.spec.id, planned.tests->schedule);
+    if (!schedule) return pool_.fail_with(schedule.error());
+    planned.spec.options["schedule"] = schedule.value();
   }
   RunSpec spec = planned.spec;
   if (spec.options.contains("preset") && planned.stage != usual_stage && planned.stage != slow_failover_stage)

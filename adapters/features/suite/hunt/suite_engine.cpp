@@ -80,10 +80,9 @@ void SuiteEngine::start_next() {
     deadline = std::chrono::steady_clock::now() + *left + longest_overrun - time_after_deadline - time_for_the_result;
   }
   spec.options["time-limit"] = fmt::format("{}s", std::chrono::ceil<std::chrono::seconds>(time_limit).count());
-  const auto scheduled = with_schedule(spec, setup_.out, batch.schedule);
-  if (!scheduled) return pool_.fail_with(scheduled.error());
-  spec = scheduled.value();
-  schedules_.push_back(spec.options.at("schedule"));
+  const auto schedule = write_schedule(setup_.out, spec.id, batch.schedule);
+  if (!schedule) return pool_.fail_with(schedule.error());
+  spec.options["schedule"] = schedules_.emplace_back(schedule.value());
   start_run(pool_, matrix_,
             {.spec = spec,
              .campaign = setup_.out,

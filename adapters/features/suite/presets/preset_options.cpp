@@ -199,12 +199,12 @@ Result<ChosenFaults> sample_faults_of_preset(const RunBasis& run, const runner::
   const Request& asked = run.asked;
   const bool are_named = asked.nemesis.is_given();
   const auto groups = are_named ? PresetGroups{config.faults.packages} : groups_of_preset(asked.preset(), config);
-  if (const auto kept = keys_with_effect(run, keys, groups.possible); !kept) return kept.error();
   if (auto possible = are_named && !config.is_deterministic ? runner::refuse_impossible(config) : Result<void>();
       !possible)
     return possible.error();
   const auto missing = missing_faults_of(asked, groups.missing);
   const auto preset = missing ? preset_options(asked, groups.possible) : missing.error();
+  if (const auto kept = preset ? keys_with_effect(run, keys, preset.value().groups) : keys; !kept) return kept.error();
   auto chosen = preset ? sampled_faults(asked, config, preset.value()) : preset.error();
   if (!chosen) return chosen;
   runner::FaultConfig& faults = chosen.value().config;

@@ -1,0 +1,43 @@
+"""Options that the runs of a campaign, hunt or suite share: each run takes those that it uses, and one must use each."""
+import json
+
+from as_a_user import AsAUser
+
+CAMPAIGN = """name = "shared"
+[targets.raftd]
+target = "raft"
+time-limit = "2s"
+rate = "50/s"
+{option}
+[[matrix]]
+target = "raftd"
+seeds = "1..1"
+{matrix}
+"""
+# An option, a matrix in which one run uses it, and a matrix in which none does.
+CASES = [
+    ('clock-skew = "10s"', 'nemesis = ["none", "clock"]', 'nemesis = ["none", "kill"]'),
+    ('upgrade-to = "raftd"', 'nemesis = ["default", "upgrade"]', 'nemesis = ["none", "kill"]'),
+    ('ttl = "3s"', 'workload = ["default", "lock"]', 'workload = ["default", "set"]'),
+    ('without = "clock"', 'nemesis = ["none", "preset:hunt"]', 'nemesis = ["none", "kill"]'),
+]
+
+
+class SharedOptions(AsAUser):
+    def test_a_campaign_refuses_an_option_only_if_none_of_its_runs_uses_it(self):
+        for option, using, idle in CASES:
+            self.write('c.toml', CAMPAIGN.format(option=option, matrix=using))
+            self.sh('faultline campaign c.toml --dry-run')
+            self.write('c.toml', CAMPAIGN.format(option=option, matrix=idle))
+            self.expect('faultline campaign c.toml --dry-run', 64, f"c.toml:2:.*target 'raftd': --{option.split()[0]} ")
+
+    def test_a_run_that_has_no_use_for_an_option_runs_without_it(self):
+        self.write('c.toml', CAMPAIGN.format(option='ttl = "3s"', matrix='nemesis = "none"\nworkload = ["register", "lease"]'))
+        self.assertEqual(json.loads(self.sh('faultline campaign c.toml --json'))['valid'], 2)
+
+    def test_a_suite_or_hunt_refuses_a_next_version_that_it_would_not_start(self):
+        self.sh('faultline suite --target raft --upgrade-to raftd --test upgrade --list')
+        self.write('h.toml', 'name = "h"\nhunt.target = "r"\nbudget.total = "1m"\n[targets.r]\ntarget = "raft"\nupgrade-to = "raftd"\nrollback = true\n')
+        self.sh('faultline campaign h.toml --dry-run')
+        for command in ('suite --test restart --list', 'suite --nemesis kill --list', 'hunt --nemesis kill'):
+            self.expect(f'faultline {command} --target raft --upgrade-to raftd', 64, '--upgrade-to has no effect')
