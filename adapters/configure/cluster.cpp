@@ -44,9 +44,6 @@ Result<OptionList> daemon_options(const RunBasis& run, const WorkloadInfo& workl
   const runner::Placement& placement = run.placed.placement;
   const live::TargetFacts& facts = run.system.row->facts;
   if (run.system.description || !placement.is_supervised) return OptionList();
-  const auto is_of_etcd = [](const std::string& key) { return key.starts_with("etcd."); };
-  if (facts.name != "etcd" && std::ranges::any_of(asked.keys_of_set, is_of_etcd))
-    return Error::bad_input("--set etcd.FLAG applies only to etcd", "add --target etcd, or use --server-flags");
   if (facts.is_one_server || !placement.is_this_machine) return OptionList{asked.server_flags};
   const auto binary = with_whole_paths(asked.binary);
   if (!binary) return binary.error();

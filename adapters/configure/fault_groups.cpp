@@ -73,7 +73,8 @@ const char* usually_required(const RunBasis& run) {
   return run.asked.nemesis.is_given() && !run.has_preset() ? "groups" : "none";
 }
 
-// A replayed schedule may have lost its upgrade to shrinking. A described system without --nemesis plays the test of an upgrade.
+// A replayed schedule may have lost its upgrade to shrinking. A described system without --nemesis plays the test of
+// an upgrade.
 bool can_upgrade(const RunBasis& run, const Names& groups) {
   const Request& asked = run.asked;
   if (run.has_preset())

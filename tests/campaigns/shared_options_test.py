@@ -31,6 +31,11 @@ class SharedOptions(AsAUser):
             self.write('c.toml', CAMPAIGN.format(option=option, matrix=idle))
             self.expect('faultline campaign c.toml --dry-run', 64, f"c.toml:2:.*target 'raftd': --{option.split()[0]} ")
 
+    def test_a_preset_that_only_another_target_can_play_is_refused(self):
+        both = CAMPAIGN.format(option='[targets.running]\nendpoints = ["http://127.0.0.1:1"]', matrix='nemesis = "preset:kill"')
+        self.write('c.toml', both.replace('target = "raftd"', 'target = ["raftd", "running"]'))
+        self.expect('faultline campaign c.toml --dry-run', 64, "target 'running': --preset cannot be used")
+
     def test_a_run_that_has_no_use_for_an_option_runs_without_it(self):
         self.write('c.toml', CAMPAIGN.format(option='ttl = "3s"', matrix='nemesis = "none"\nworkload = ["register", "lease"]'))
         self.assertEqual(json.loads(self.sh('faultline campaign c.toml --json'))['valid'], 2)

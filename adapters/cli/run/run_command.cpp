@@ -135,8 +135,7 @@ Result<runner::FinishedRun> execute_on_hosts(const PreparedRun& first, const Req
 int run_and_print(Request asked, Console& console, const Schedule* schedule, const Afterword& afterword) {
   asked.seed.set(asked.seed.maybe().value_or(random_seed()));
   const auto prepared = prepare(asked, schedule, console);
-  if (!prepared && prepared.error().kind == ErrorKind::bad_input && asked.verb->name == "run" &&
-      !asked.arguments.empty())
+  if (!prepared && prepared.error().kind == ErrorKind::bad_input && !asked.arguments.empty())
     console.note("the options of " + harmless_line(asked.arguments.front()) + " count as given");
   if (!prepared) return fail(prepared.error(), console);
   const runner::RunConfig& config = prepared.value().config;

@@ -182,7 +182,6 @@ TEST_F(Resolve, AnOptionThatNoStageUsesIsRefusedByItsName) {
       {"--workload bank --keys 3", "--keys has no effect"},
       {"--endpoints http://127.0.0.1:1 --fsync always", "--fsync has no effect"},
       {"--preset hunt --without kill --set nemesis.kill.target=all", "--set nemesis.kill.target has no effect"},
-      {"--set etcd.snapshot-count=5", "--set etcd.FLAG applies only to etcd"},
       {"--yes", "--yes applies only"},
       {"--nemesis kill --rollback", "--rollback has no effect"},
       {"--system HERE --rollback", "--rollback has no effect"},

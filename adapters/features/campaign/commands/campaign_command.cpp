@@ -90,7 +90,7 @@ Result<std::vector<runner::RunConfig>> check_runs(const std::string& path, const
     if (!fine) add_problem(run.target, fine.error());
     if (const auto config = fine ? fine.value() : std::nullopt) live.emplace_back(run, *config);
   }
-  if (const auto unused = option_unused_by_all(matrix, live); unused && problems.empty())
+  if (const auto unused = option_unused_by_all(live); unused && problems.empty())
     add_problem(unused->first, unused->second);
   if (problems.empty()) return std::vector(std::from_range, std::views::values(live));
   return bad_input ? Error::bad_input(join(problems, "\n")) : Error::environment(join(problems, "\n"));

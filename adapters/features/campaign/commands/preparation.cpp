@@ -64,12 +64,11 @@ Result<std::optional<runner::RunConfig>> possible(const Matrix& matrix, const Ru
   return std::optional(config.value());
 }
 
-std::optional<TargetError> option_unused_by_all(const Matrix& matrix, const std::vector<ConfiguredRun>& runs) {
+std::optional<TargetError> option_unused_by_all(const std::vector<ConfiguredRun>& runs) {
   for (const auto& [run, config] : runs) {
     for (const auto& [name, error] : config.unused_options) {
-      const bool is_of_target = matrix.targets[run.target].options.contains(name);
       const auto uses_it = [&](const ConfiguredRun& other) {
-        return (other.first.target == run.target || !is_of_target) && other.first.options.contains(name) &&
+        return other.first.target == run.target && other.first.options.contains(name) &&
                !std::ranges::contains(std::views::keys(other.second.unused_options), name);
       };
       if (std::ranges::none_of(runs, uses_it)) return TargetError{run.target, error};

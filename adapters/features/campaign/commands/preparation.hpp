@@ -15,8 +15,8 @@ Result<std::optional<runner::RunConfig>> possible(const campaign::Matrix& matrix
                                                   Console& console);
 using ConfiguredRun = std::pair<campaign::RunSpec, runner::RunConfig>;
 using TargetError = std::pair<std::size_t, Error>;
-// An option that runs share is refused only if none of them uses it.
-std::optional<TargetError> option_unused_by_all(const campaign::Matrix& matrix, const std::vector<ConfiguredRun>& runs);
+// An option that the runs of a target share is refused only if none of them uses it.
+std::optional<TargetError> option_unused_by_all(const std::vector<ConfiguredRun>& runs);
 // See Matrix::tested. Empty without a live run.
 std::string digest_of_tested(const std::vector<runner::RunConfig>& configs);
 // Warns of each [[known]] table whose date has passed.
