@@ -133,7 +133,7 @@ void HuntEngine::add_run(const PlannedRun& planned, EndedRun ended) {
       record.regression = learn_suite_run(planner_.suite(), *planned.tests, run, tally_);
       planner_.learn_roles(run);
       // It has only shown that the suite does not apply, and so is no run that lacks a verdict.
-      if (planner_.lacks_roles() && record.operations == 0 && record.outcome == Outcome::unknown) {
+      if (planner_.lacks_roles() && record.outcome == Outcome::unknown && (record.vacuous || record.operations == 0)) {
         matrix_.runs.pop_back();
         return (void)live::remove_tree(all_attempts).ok();
       }
