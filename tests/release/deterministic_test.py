@@ -69,6 +69,8 @@ class Deterministic(AsAUser):
 
     def replay_elsewhere(self, options=''):
         """From a second installation, as another user, with an empty cache, after a trip through an artifact store."""
+        if (libraries := FAULTLINE.parent.parent / 'lib/faultline').exists():
+            self.sh(f'mkdir -p far/away/lib; cp -R {libraries} far/away/lib')
         self.sh(f'mkdir -p far/away/bin; cp {FAULTLINE} {FAULTLINE.parent}/raftd far/away/bin; cp -RL runs/latest far/run; rm -r runs;'
                 'chmod a-x far/run/guest-kernel; chmod -R a+w far')
         del self.environment['FAULTLINE_KERNEL']
