@@ -141,9 +141,9 @@ Result<ChosenCluster> resolve_cluster(const RunBasis& run, const WorkloadInfo& w
   all.insert(all.end(),
              {nodes, reads.idle_if(workload.objects == Objects::locks), asked.fsync.idle_if(!is_supervised),
               asked.deterministic, asked.seed, first_of(asked.recovers_within, defaults.value().recovers_within)});
-  if (is_supervised)
-    all.insert(all.end(), {asked.network, first_of(asked.gomaxprocs, preset.gomaxprocs), asked.fails_over_within});
-  if (std::ranges::contains(paths, "lease")) all.push_back(asked.max_clock_drift);
+  const auto gomaxprocs = first_of(asked.gomaxprocs, preset.gomaxprocs).idle_if(!facts.reads_gomaxprocs);
+  if (is_supervised) all.insert(all.end(), {asked.network, gomaxprocs, asked.fails_over_within});
+  if (std::ranges::contains(paths, "lease")) all.push_back(asked.max_clock_drift.idle_if(reads() != "lease"));
   // raftd has only etcd's JSON gateway.
   const bool speaks_as_etcd = reached_as(*run.system.row).facts.name == "etcd";
   if (speaks_as_etcd) all.push_back(asked.skip_hashkv);

@@ -53,7 +53,7 @@ std::vector<Advice> advice_for_options(const Request& asked) {
        "name the next version with --upgrade-to and allow the fault upgrade, or remove it"},
       {{asked.protocol, asked.skip_hashkv}, "applies only to etcd", "remove it"},
       {{asked.max_clock_drift},
-       "has no effect with --endpoints, or on another system than raftd",
+       "applies only to a raftd that faultline starts with --reads lease",
        "remove it; a description has the key max-clock-drift"},
       {{asked.actions},
        "requires --actions-file, or a description whose nodes faultline starts",

@@ -15,6 +15,7 @@ inline constexpr live::TargetRow redis_row{.facts = {.name = "redis",
                                                      .fsync = "always|everysec|no",
                                                      .models = "register|cas-register|set",
                                                      .is_one_server = true,
+                                                     .reads_gomaxprocs = false,
                                                      .scheme = "redis://",
                                                      .password_variable = "REDISCLI_AUTH",
                                                      .has_password_without_user = true}};

@@ -136,9 +136,8 @@ int print_healed(const Result<live::HealedLeftovers>& healed, Console& console) 
 int doctor_command(const Request& asked, Console& console) {
   if (auto present = require_features(asked); !present) return fail(present.error(), console);
   if (asked.is_described() && !asked.heal()) return doctor_system(asked, console);
-  if (asked.compose.is_given() || asked.check_client())
-    return fail(Error::bad_input("--compose and --check-client require a description", "name it with --system"),
-                console);
+  if (asked.compose.is_given() || asked.check_client() || asked.upgrade_to.is_given())
+    return fail(Error::bad_input("--compose, --check-client and --upgrade-to require --system", "add it"), console);
   if (asked.heal()) return print_healed(live::heal_leftovers(), console);
   std::vector<Ability> abilities = target_abilities();
   abilities.insert(abilities.end(),

@@ -159,6 +159,14 @@ TEST_F(Resolve, EachOptionChangesTheRunOrIsRefused) {
   }
 }
 
+TEST_F(Resolve, AnOptionIsAcceptedByARunThatUsesIt) {
+  for (const std::string line :
+       {"--reads lease --max-clock-drift 0.2", "--target etcd --gomaxprocs 2", "--system HERE --gomaxprocs 2",
+        "--nemesis upgrade --upgrade-to /bin/true --set nemesis.upgrade.to=2",
+        "--nemesis upgrade --upgrade-to /bin/true --set nemesis.upgrade.to=any"})
+    EXPECT_TRUE(resolved("--seed 1 " + line).ok()) << line;
+}
+
 TEST_F(Resolve, AnOptionThatNoStageUsesIsRefusedByItsName) {
   std::ofstream(folder_ / "kill.json")
       << R"({"version":1,"seed":1,"decisions":[{"id":1,"at":"1s","fault":{"kind":"kill","nodes":["n1"]}}]})";
@@ -185,7 +193,11 @@ TEST_F(Resolve, AnOptionThatNoStageUsesIsRefusedByItsName) {
       {"--yes", "--yes applies only"},
       {"--nemesis kill --rollback", "--rollback has no effect"},
       {"--system HERE --rollback", "--rollback has no effect"},
-      {"--system HERE --max-clock-drift 0.2", "--max-clock-drift has no effect"},
+      {"--system HERE --max-clock-drift 0.2", "--max-clock-drift applies only"},
+      {"--reads index --max-clock-drift 0.2", "--max-clock-drift applies only"},
+      {"--gomaxprocs 2", "--gomaxprocs has no effect"},
+      {"--target redis --gomaxprocs 2", "--gomaxprocs has no effect"},
+      {"--nemesis upgrade --upgrade-to /bin/true --set nemesis.upgrade.to=3", "--set nemesis.upgrade.to: the last"},
       {"--target redis --skip-hashkv", "--skip-hashkv applies only to etcd"},
       {"--nemesis kill --clock-skew 5s", "--clock-skew has no effect"}};
   for (const auto& [line, message] : cases) {

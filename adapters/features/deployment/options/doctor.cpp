@@ -97,8 +97,8 @@ int heal(const Request& asked, Console& console) {
 }  // namespace
 
 int doctor_of_deployments(const Request& asked, Console& console) {
-  const bool examines_description = asked.is_described() && !asked.heal();
-  if (examines_description || asked.compose.is_given() || asked.check_client()) return doctor_command(asked, console);
+  const bool needs_description = asked.compose.is_given() || asked.check_client() || asked.upgrade_to.is_given();
+  if (needs_description || (asked.is_described() && !asked.heal())) return doctor_command(asked, console);
   if (asked.heal()) return heal(asked, console);
   if (asked.endpoints.is_given()) return examine_cluster(asked, console);
   return asked.inventory.is_given() ? examine_nodes(asked, console) : doctor_command(asked, console);

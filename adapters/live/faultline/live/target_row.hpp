@@ -32,6 +32,7 @@ struct TargetFacts {
   bool is_one_server = false;  // on this machine, in one version
   bool changes_members = false;
   bool reads_wall_clock = true;
+  bool reads_gomaxprocs = true;
   bool is_simulated = false;     // `faultline sim` runs it, too
   bool infers_status = false;    // A node's role and term are known only from its messages.
   bool may_lack_leader = false;  // so a failover is expected only if the user has given it a limit

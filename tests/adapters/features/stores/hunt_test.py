@@ -191,12 +191,10 @@ class Hunts(WithStore):
 
     def test_slow_the_run_that_shows_that_the_suite_does_not_apply_is_not_counted(self):
         self.sh('faultline init toy')
-        for budget in (30, 90):
+        for budget in (30, 90):  # Only in the longer hunt does that run have time for operations.
             self.sh(f'faultline hunt --system toy --budget {budget}s --parallel 1 --out h{budget}')
-            if 'needs each node' in self.said:
-                break
+            self.assertNotIn('suite', [line['planned']['stage'] for line in self.results(f'h{budget}')])
         self.assertIn("the suite needs each node's role and term", self.said)
-        self.assertNotIn('suite', [run['stage'] for run in (line['planned'] for line in self.results(f'h{budget}'))])
 
     def test_slow_every_run_without_a_verdict_is_kept(self):
         self.write('hunt.toml', 'hunt.target = "store"\n[targets.store]\nsystem = "system.toml"\nnemesis = "kill"\n'
