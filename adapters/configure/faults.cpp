@@ -78,8 +78,8 @@ Result<ChosenFaults> resolve_faults(const RunBasis& run, const runner::RunConfig
   if (!faults) return faults;
   ChosenFaults& chosen = faults.value();
   const std::size_t versions = runner::drawing_of(so_far).versions;
-  const bool names_version = run.asked.keys_of_set.contains("nemesis.upgrade.to") && chosen.keys.contains("upgrade.to");
-  if (names_version && chosen.keys.at("upgrade.to") != "any" && std::stoul(chosen.keys.at("upgrade.to")) > versions)
+  const std::string to = run.asked.fault_key("upgrade.to");
+  if (run.asked.keys_of_set.contains("nemesis.upgrade.to") && versions > 1 && to != "any" && std::stoul(to) > versions)
     return Error::bad_input(fmt::format("--set nemesis.upgrade.to: the last version of this run is {}", versions),
                             "lower it, or name more programs in --upgrade-to");
   chosen.config.missing.insert(chosen.config.missing.begin(), groups.missing.begin(), groups.missing.end());

@@ -196,6 +196,7 @@ TEST_F(Resolve, AnOptionThatNoStageUsesIsRefusedByItsName) {
       {"--system HERE --max-clock-drift 0.2", "--max-clock-drift applies only"},
       {"--reads index --max-clock-drift 0.2", "--max-clock-drift applies only"},
       {"--gomaxprocs 2", "--gomaxprocs has no effect"},
+      {"--preset hunt --upgrade-to /bin/true --set nemesis.upgrade.to=3", "--set nemesis.upgrade.to: the last"},
       {"--target redis --gomaxprocs 2", "--gomaxprocs has no effect"},
       {"--nemesis upgrade --upgrade-to /bin/true --set nemesis.upgrade.to=3", "--set nemesis.upgrade.to: the last"},
       {"--target redis --skip-hashkv", "--skip-hashkv applies only to etcd"},
