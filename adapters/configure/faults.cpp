@@ -51,22 +51,16 @@ Result<ChosenFaults> random_faults(const RunBasis& run, const runner::RunConfig&
     faults.config.skews_cut_off_leader = skew() != "random" && !config.mvcc;
     if (const auto size = parse_duration(skew())) faults.config.clock_skew = size.value();
   }
-  const auto keys =
-      keys_with_effect(run, faults.keys, faults.config.packages, config.mvcc && !asked.nemesis.is_given());
-  if (!keys) return keys.error();
-  faults.keys = keys.value();
   std::erase_if(faults.config.intervals, [&](const auto& interval) { return !faults.config.has(interval.first); });
-  return faults;
+  return with_used_keys(run, faults, faults.config.packages, config.mvcc && !asked.nemesis.is_given());
 }
 
 Result<ChosenFaults> scheduled_faults(const RunBasis& run, const runner::RunConfig& config, const FaultGroups& groups) {
-  const auto keys = keys_with_effect(run, groups.keys, {});
-  if (!keys) return keys.error();
-  ChosenFaults faults{config.faults, keys.value(), {run.asked.schedule.with(runner::given_schedule_file)}};
+  ChosenFaults faults{config.faults, groups.keys, {run.asked.schedule.with(runner::given_schedule_file)}};
   faults.config.schedule = *run.schedule;
   // A run that is replayed has the option in its run.toml, and its faults in a schedule.
   if (!run.has_own_schedule()) faults.options.push_back(run.asked.clock_skew.cleared());
-  return faults;
+  return with_used_keys(run, faults, {});
 }
 
 }  // namespace
@@ -78,9 +72,9 @@ Result<ChosenFaults> resolve_faults(const RunBasis& run, const runner::RunConfig
   if (!faults) return faults;
   ChosenFaults& chosen = faults.value();
   const std::size_t versions = runner::drawing_of(so_far).versions;
-  const std::string to = run.asked.fault_key("upgrade.to");
-  if (run.asked.keys_of_set.contains("nemesis.upgrade.to") && versions > 1 && to != "any" && std::stoul(to) > versions)
-    return Error::bad_input(fmt::format("--set nemesis.upgrade.to: the last version of this run is {}", versions),
+  const std::string to = run.schedule == nullptr ? run.asked.fault_key("upgrade.to") : "";
+  if (!run.asked.is_stored && versions > 1 && !to.empty() && to != "any" && std::stoul(to) > versions)
+    return Error::bad_input(fmt::format("nemesis.upgrade.to: the last version of this run is {}", versions),
                             "lower it, or name more programs in --upgrade-to");
   chosen.config.missing.insert(chosen.config.missing.begin(), groups.missing.begin(), groups.missing.end());
   // A run.toml has `auto` or `random` unasked, and may be given other faults.
@@ -89,23 +83,24 @@ Result<ChosenFaults> resolve_faults(const RunBasis& run, const runner::RunConfig
   return faults;
 }
 
-Result<FaultKeys> keys_with_effect(const RunBasis& run, FaultKeys keys, const std::vector<std::string>& groups,
-                                   bool are_groups_sampled) {
-  for (const auto& [dotted, text] : FaultKeys(keys)) {
+ChosenFaults with_used_keys(const RunBasis& run, ChosenFaults faults, const std::vector<std::string>& groups,
+                            bool are_groups_sampled) {
+  for (const auto& [dotted, text] : FaultKeys(faults.keys)) {
     const auto parts = split(dotted, '.');
     const bool is_in_run = std::ranges::contains(groups, parts[0]);
     if (parts[1] == "mechanism" || (is_in_run && !(run.has_preset() && parts[1] == "interval"))) continue;
-    keys.erase(dotted);
-    const std::string key = "nemesis." + dotted;
+    faults.keys.erase(dotted);
+    faults.config.pinned.erase({parts[0], parts[1]});
+    const std::string key = "nemesis." + dotted, idle = "--set " + key + " has no effect";
     if (!run.asked.keys_of_set.contains(key) || are_groups_sampled) continue;
-    if (run.schedule != nullptr)
-      return Error::bad_input("--set " + key + " has no effect with --schedule", "change the schedule instead");
-    if (is_in_run) return Error::bad_input("--set " + key + " has no effect with --preset", "use --recovery-time");
-    return Error::bad_input(
-        fmt::format("--set {} has no effect: {} is not among the faults of this run", key, parts[0]),
-        fmt::format("add {} to --nemesis", parts[0]));
+    faults.unused_keys.emplace_back(
+        key, run.schedule != nullptr ? Error::bad_input(idle + " with --schedule", "change the schedule instead")
+             : is_in_run
+                 ? Error::bad_input(idle + " with --preset", "use --recovery-time")
+                 : Error::bad_input(fmt::format("{}: {} is not among the random faults", idle, parts[0]),
+                                    fmt::format("remove it, or add {} to --nemesis of a run or hunt", parts[0])));
   }
-  return keys;
+  return faults;
 }
 
 FaultKeys mechanisms_in(FaultKeys keys) {

@@ -63,7 +63,7 @@ Result<TestedSystem> with_files(TestedSystem system, const runner::Placement& pl
 }
 
 // Adds what only a finished configuration can decide: the operations of a model program, and where it is executed.
-Result<RunConfig> completed(const RunBasis& run, RunConfig config, Decided decided) {
+Result<RunConfig> completed(const RunBasis& run, RunConfig config, Decided decided, const ChosenFaults& faults) {
   FL_STAGE(proposed, propose_operations(config));
   config.proposed = proposed;
   if (proposed) config.workload = proposed->info();
@@ -74,6 +74,7 @@ Result<RunConfig> completed(const RunBasis& run, RunConfig config, Decided decid
     decided = decided.with(guest.faults.options, guest.faults.keys);
   }
   config.unused_options = unused_options(run, decided.options);
+  config.unused_options.append_range(faults.unused_keys);
   if (!config.unused_options.empty() && !run.asked.ignore_unused()) return config.unused_options.front().second;
   config.toml = decided.request(run.system).to_toml();
   return config;
@@ -105,7 +106,7 @@ Result<RunConfig> resolve_stages(const Request& asked, const Schedule* schedule,
   if (auto fitting = check_keys_and_values(loaded); !fitting) return fitting.error();
   FL_STAGE(faults, resolve_faults(run, loaded, groups));
   const Decided all = with_load.with(faults.options).with(resolve_check(asked, faults), faults.keys);
-  return completed(run, config_of(all, &faults.config), all);
+  return completed(run, config_of(all, &faults.config), all, faults);
 }
 
 // The placement needs the faults, and only the cluster tells which nodes those may name.

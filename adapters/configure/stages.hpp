@@ -136,13 +136,14 @@ struct ChosenFaults {
   FaultKeys keys;
   OptionList options;
   Request defaults = Request();
+  std::vector<runner::UnusedOption> unused_keys = {};
 };
 // `so_far` is the run with its fault groups and its load.
 Result<ChosenFaults> resolve_faults(const RunBasis& run, const runner::RunConfig& so_far, const FaultGroups& groups);
-// Those that have an effect on faults of these groups. Bad input: another one came from --set. It is dropped if it came
-// from a file, or if the groups were sampled.
-Result<FaultKeys> keys_with_effect(const RunBasis& run, FaultKeys keys, const std::vector<std::string>& groups,
-                                   bool are_groups_sampled = false);
+// Keeps the keys that have an effect on faults of these groups. Any other from --set is listed as unused, unless the
+// groups were sampled.
+ChosenFaults with_used_keys(const RunBasis& run, ChosenFaults faults, const std::vector<std::string>& groups,
+                            bool are_groups_sampled = false);
 // The only keys that a schedule does not stand for.
 FaultKeys mechanisms_in(FaultKeys keys);
 

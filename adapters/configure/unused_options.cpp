@@ -52,6 +52,7 @@ std::vector<Advice> advice_for_options(const Request& asked) {
        "has no effect in a run without an upgrade",
        "name the next version with --upgrade-to and allow the fault upgrade, or remove it"},
       {{asked.protocol, asked.skip_hashkv}, "applies only to etcd", "remove it"},
+      {{asked.gomaxprocs}, "applies only to a server that faultline starts, and that may be written in Go"},
       {{asked.max_clock_drift},
        "applies only to a raftd that faultline starts with --reads lease",
        "remove it; a description has the key max-clock-drift"},

@@ -8,7 +8,7 @@ namespace {
 // A key such as mvcc.compaction goes with its option.
 Heirs heirs_of(std::string_view name) {
   if (name.starts_with("parameters.")) return Heirs::all_runs;
-  // These also hold for faults that the parent chooses. campaign::child_command() drops the idle ones.
+  // These also hold for faults that the parent chooses. A run ignores those that it does not use.
   if (name.starts_with("nemesis.")) return Heirs::planned_runs;
   const OptionSpec* option = find_option(*find_verb("run"), name.substr(0, name.find('.')));
   return option == nullptr ? Heirs::planned_runs : option->heirs;

@@ -54,6 +54,7 @@ struct Request {
   FaultKeys fault_keys;
   std::map<std::string, std::string> parameters;  // of the description, with their secrets concealed
   std::set<std::string> flags;                    // the options that came from flags
+  bool is_stored = false;                         // It is from a run that has taken place, and that must still open.
   std::set<std::string> keys_of_set;              // the options and fault keys that came from --set
   std::vector<std::string> deferred_keys;         // the pairs of `replay --set`, which are for the recorded run
   bool upgrades_later = false;  // This run only examines the system, and those after it may upgrade it.

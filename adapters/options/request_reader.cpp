@@ -391,6 +391,7 @@ void RequestReader::read_file(const std::string& path, std::string_view section)
   const std::vector<std::string> first = split(ordered.value_or(""), ',');
   std::ranges::stable_sort(packages, {}, [&](const std::string& group) { return std::ranges::find(first, group); });
   if (!packages.empty()) assign("nemesis", join(packages, ","), path);
+  request_.is_stored = is_stored;
   if (is_stored) drop_idle_options(request_);
   // A file with a seed keeps the faults that it had before there was this option.
   if (chosen->contains("seed") && !request_.clock_skew.is_given() && std::ranges::contains(request_.nemesis(), "clock"))

@@ -397,7 +397,8 @@ std::string campaign_sentence(const CampaignReport& report) {
   }
   if (!report.gone.empty())
     text += " " + counted(report.gone.size(), "earlier finding was", "earlier findings were") + " not seen.";
-  if (report.hunt && report.seconds < seconds_of_short_hunt && campaign_exit_code(report) == 0)
+  if (report.hunt && report.seconds < seconds_of_short_hunt &&
+      std::ranges::contains(std::array{0, 2}, campaign_exit_code(report)))
     text += " A hunt this short covers little; give it 10 min or more.";
   return report.stopped.empty() ? text : text + " " + spoken(report.stopped);
 }

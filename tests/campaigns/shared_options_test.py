@@ -46,3 +46,12 @@ class SharedOptions(AsAUser):
         self.sh('faultline campaign h.toml --dry-run')
         for command in ('suite --test restart --list', 'suite --nemesis kill --list', 'hunt --nemesis kill'):
             self.expect(f'faultline {command} --target raft --upgrade-to raftd', 64, '--upgrade-to has no effect')
+
+    def test_a_fault_key_is_refused_only_if_no_run_uses_it(self):
+        key = 'set.nemesis.kill.target = "all"\n'
+        self.write('c.toml', CAMPAIGN.format(option='', matrix=key + 'nemesis = ["pause", "kill"]'))
+        self.sh('faultline campaign c.toml --dry-run')
+        self.write('c.toml', CAMPAIGN.format(option='', matrix=key + 'nemesis = ["pause", "none"]'))
+        self.expect('faultline campaign c.toml --dry-run', 64, 'nemesis.kill.target has no effect')
+        for command in ('suite', 'suite --nemesis kill', 'hunt --nemesis pause'):
+            self.expect(f'faultline {command} --target raft --set nemesis.kill.target=all', 64, 'nemesis.kill.target has no effect')

@@ -36,4 +36,5 @@ class Upgrades(Rows):
     def test_doctor_starts_the_next_version(self):
         self.assertRegex(self.sh(f'faultline doctor {self.upgrade_to(first="exit 1")}', 3), 'wrong +upgrade +the next version does not start')
         self.assertIn('no such program', self.sh(f'faultline doctor {self.built("handraft")} --upgrade-to nowhere 2>&1', 64))
-        self.assertIn('require --system', self.sh('faultline doctor --upgrade-to /bin/true 2>&1', 64))
+        for options in '', f'{self.built("handraft")} --check-client':
+            self.assertIn('--upgrade-to requires', self.sh(f'faultline doctor {options} --upgrade-to /bin/true 2>&1', 64))

@@ -135,9 +135,16 @@ int print_healed(const Result<live::HealedLeftovers>& healed, Console& console) 
 
 int doctor_command(const Request& asked, Console& console) {
   if (auto present = require_features(asked); !present) return fail(present.error(), console);
+  const bool starts_versions =
+      asked.is_described() && !asked.heal() && !asked.check_client() && !asked.endpoints.is_given();
+  if (asked.upgrade_to.is_given() && !starts_versions)
+    return fail(Error::bad_input("--upgrade-to requires --system, without --check-client, --endpoints or --heal",
+                                 "to test the upgrade of a built-in target, use `faultline suite --upgrade-to`"),
+                console);
   if (asked.is_described() && !asked.heal()) return doctor_system(asked, console);
-  if (asked.compose.is_given() || asked.check_client() || asked.upgrade_to.is_given())
-    return fail(Error::bad_input("--compose, --check-client and --upgrade-to require --system", "add it"), console);
+  if (asked.compose.is_given() || asked.check_client())
+    return fail(Error::bad_input("--compose and --check-client require a description", "name it with --system"),
+                console);
   if (asked.heal()) return print_healed(live::heal_leftovers(), console);
   std::vector<Ability> abilities = target_abilities();
   abilities.insert(abilities.end(),

@@ -125,6 +125,30 @@ TEST_F(Resolve, AnUnusedOptionThatIsIgnoredIsNamedAndChangesNothing) {
   EXPECT_EQ(unused, (std::set<std::string>{"ttl", "upgrade-to"}));
 }
 
+TEST_F(Resolve, AnUnusedFaultKeyThatIsIgnoredIsNamedAndChangesNothing) {
+  std::ofstream(folder_ / "kill.json") << R"({"version":1,"seed":1,"decisions":[]})";
+  for (const std::string faults : {"--nemesis pause", "--nemesis none", "--schedule HERE/kill.json",
+                                   "--preset hunt --nemesis pause", "--preset hunt --without kill"}) {
+    for (const std::string key : {"nemesis.kill.target=all", "nemesis.kill.interval=1s"}) {
+      for (int seed = 0; seed < 2; ++seed) {
+        const std::string line = faults + " --ignore-unused --seed " + std::to_string(seed);
+        const auto plain = resolved(line).value(), keyed = resolved(line + " --set " + key).value();
+        EXPECT_EQ(keyed.toml, plain.toml) << line;
+        EXPECT_EQ(decisions_of(keyed), decisions_of(plain)) << line;
+        ASSERT_EQ(keyed.unused_options.size(), 1U) << line;
+        EXPECT_EQ(keyed.unused_options.front().first, split(key, '=').front());
+      }
+    }
+  }
+}
+
+TEST_F(Resolve, AFileMayNameAVersionAboveTheLastOnlyIfItsRunHasTakenPlace) {
+  std::ofstream(folder_ / "run.toml") << "seed = 1\nupgrade-to = ['/bin/true']\n[nemesis.upgrade]\nto = '3'\n";
+  EXPECT_FALSE(resolved("HERE/run.toml").ok());
+  std::ofstream(folder_ / "history.jsonl").close();
+  EXPECT_TRUE(resolved("HERE/run.toml").ok());
+}
+
 TEST_F(Resolve, TheUserBeatsAPresetBeatsTheDescriptionBeatsTheDefault) {
   EXPECT_EQ(resolved("--seed 1").value().rate, 500);
   EXPECT_EQ(resolved("--seed 1 --system HERE --nemesis kill").value().rate, 40);
@@ -173,7 +197,7 @@ TEST_F(Resolve, AnOptionThatNoStageUsesIsRefusedByItsName) {
   const std::pair<const char*, const char*> cases[] = {
       {"--ttl 3s", "--ttl requires the workload lock"},
       {"--preset hunt --episode load=burst --episodes 0", "--episode requires --preset and a run that plays episodes"},
-      {"--endpoints http://127.0.0.1:1 --gomaxprocs 2", "--gomaxprocs has no effect with --endpoints"},
+      {"--endpoints http://127.0.0.1:1 --gomaxprocs 2", "--gomaxprocs applies only"},
       {"--nemesis kill --upgrade-to /bin/true", "--upgrade-to has no effect"},
       {"--preset kill --upgrade-to /bin/true", "--upgrade-to has no effect"},
       {"--preset hunt --nemesis kill --upgrade-to /bin/true", "--upgrade-to has no effect"},
@@ -195,10 +219,10 @@ TEST_F(Resolve, AnOptionThatNoStageUsesIsRefusedByItsName) {
       {"--system HERE --rollback", "--rollback has no effect"},
       {"--system HERE --max-clock-drift 0.2", "--max-clock-drift applies only"},
       {"--reads index --max-clock-drift 0.2", "--max-clock-drift applies only"},
-      {"--gomaxprocs 2", "--gomaxprocs has no effect"},
-      {"--preset hunt --upgrade-to /bin/true --set nemesis.upgrade.to=3", "--set nemesis.upgrade.to: the last"},
-      {"--target redis --gomaxprocs 2", "--gomaxprocs has no effect"},
-      {"--nemesis upgrade --upgrade-to /bin/true --set nemesis.upgrade.to=3", "--set nemesis.upgrade.to: the last"},
+      {"--gomaxprocs 2", "--gomaxprocs applies only"},
+      {"--preset hunt --upgrade-to /bin/true --set nemesis.upgrade.to=3", "nemesis.upgrade.to: the last"},
+      {"--target redis --gomaxprocs 2", "--gomaxprocs applies only"},
+      {"--nemesis upgrade --upgrade-to /bin/true --set nemesis.upgrade.to=3", "nemesis.upgrade.to: the last"},
       {"--target redis --skip-hashkv", "--skip-hashkv applies only to etcd"},
       {"--nemesis kill --clock-skew 5s", "--clock-skew has no effect"}};
   for (const auto& [line, message] : cases) {

@@ -309,17 +309,6 @@ std::vector<std::string> command_of(const Matrix& matrix, const RunSpec& run) {
 }
 
 std::vector<std::string> child_command(const Matrix& matrix, RunSpec run) {
-  const auto names = [given = run.options](const char* option, const std::string& group) {
-    return given.contains(option) && std::ranges::contains(split(given.at(option), ','), group);
-  };
-  const bool has_schedule = run.options.contains("schedule"), has_groups = run.options.contains("nemesis");
-  const bool has_actions = run.options.contains("actions");
-  std::erase_if(run.options, [&](const auto& option) {
-    const std::vector<std::string> parts = split(option.first, '.');
-    if (parts.size() != 3 || parts[0] != "nemesis" || parts[2] == "mechanism") return false;
-    if (parts[1] == "actions" && has_actions) return false;
-    return has_schedule || names("without", parts[1]) || (has_groups && !names("nemesis", parts[1]));
-  });
   if (!matrix.simulated(run)) run.options["ignore-unused"] = "true";
   return command_of(matrix, run);
 }

@@ -125,8 +125,7 @@ Result<std::vector<KnownFinding>> read_known_findings(std::string_view path, std
 // What follows `faultline`, but for --json and --out.
 std::vector<std::string> command_of(const Matrix& matrix, const RunSpec& run);
 
-// As a run is started. It shares its options with other runs, so it ignores those that it has no use for, and is not given
-// the keys of faults that it does not have.
+// As a run is started. It shares its options with other runs, so it ignores those that it has no use for.
 std::vector<std::string> child_command(const Matrix& matrix, RunSpec run);
 
 inline bool is_deterministic(const RunSpec& run) {

@@ -204,7 +204,6 @@ Result<ChosenFaults> sample_faults_of_preset(const RunBasis& run, const runner::
     return possible.error();
   const auto missing = missing_faults_of(asked, groups.missing);
   const auto preset = missing ? preset_options(asked, groups.possible) : missing.error();
-  if (const auto kept = preset ? keys_with_effect(run, keys, preset.value().groups) : keys; !kept) return kept.error();
   auto chosen = preset ? sampled_faults(asked, config, preset.value()) : preset.error();
   if (!chosen) return chosen;
   runner::FaultConfig& faults = chosen.value().config;
@@ -212,6 +211,7 @@ Result<ChosenFaults> sample_faults_of_preset(const RunBasis& run, const runner::
   if (!are_named && find_preset(asked.preset()).value()->swarm) faults.optional = preset.value().groups;
   if (const auto experience = experience_in(asked)) faults.expected_unseen_writes = experience.value().unseen_writes;
   chosen.value().keys = mechanisms_in(keys);
+  chosen.value().unused_keys = with_used_keys(run, {config.faults, keys, {}}, preset.value().groups).unused_keys;
   // In run.toml the key would ask for power losses that the schedule does not have.
   if (!faults.has("power")) {
     chosen.value().keys.erase("power.mechanism");
