@@ -31,6 +31,11 @@ class Fixing(WithStore):
         self.assertEqual(self.rate(), (31, 31))
         self.expect('mv store moved; faultline replay finding --confirm', 64, 'name your current description with --system')
 
+    def test_a_finding_is_confirmed_although_its_faults_no_longer_need_all_options_of_its_run(self):
+        self.fail_with((0.1, 0.1, PAUSE))
+        self.write('found/run.toml', 'clock-skew = "10s"\nkeep-going = true\n' + self.read('found/run.toml'))
+        self.expect('faultline replay found --confirm --tries 1', 1, 'recurred')
+
     def test_confirming_before_the_fix_measures_the_rate(self):
         self.bundle_crash(0, 0)
         self.sh('faultline replay finding --confirm', 1)

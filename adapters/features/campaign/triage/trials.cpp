@@ -17,10 +17,12 @@ Result<void> write_trial_files(const Reproducer& reproducer, const fs::path& dir
   std::error_code ignored;
   fs::create_directories(directory, ignored);
   cli::Request options = reproducer.request();
-  if (!options.endpoints.is_given()) options.schedule.set("schedule.json");
+  if (!options.endpoints.is_given()) options.schedule.set(runner::given_schedule_file);
+  // The run has taken place with these options, whether it has used them or not. Those of --set are new.
+  options.ignore_unused.set(options.keys_of_set.empty());
   options.out.set(directory / "runs");
-  if (auto written = write_file(directory / "schedule.json", to_json(to_value(reproducer.schedule())) + "\n"); !written)
-    return written;
+  const std::string schedule = to_json(to_value(reproducer.schedule())) + "\n";
+  if (auto written = write_file(directory / runner::given_schedule_file, schedule); !written) return written;
   return write_file(directory / "run.toml", options.to_toml(/*with_defaults=*/false));
 }
 
