@@ -5,16 +5,19 @@
 namespace faultline::cli {
 namespace {
 
-// A key such as mvcc.compaction goes with its option.
 Heirs heirs_of(std::string_view name) {
   if (name.starts_with("parameters.")) return Heirs::all_runs;
-  // These also hold for faults that the parent chooses. A run ignores those that it does not use.
-  if (name.starts_with("nemesis.")) return Heirs::planned_runs;
-  const OptionSpec* option = find_option(*find_verb("run"), name.substr(0, name.find('.')));
+  const OptionSpec* option = find_option(*find_verb("run"), option_of_key(name));
+  // The keys of faults also hold for those that the parent chooses. A run ignores the keys that it does not use.
   return option == nullptr ? Heirs::planned_runs : option->heirs;
 }
 
 }  // namespace
+
+std::string_view option_of_key(std::string_view name) {
+  if (name.starts_with("etcd.")) return "server-flags";
+  return name.starts_with("mvcc.") || name.starts_with("maelstrom.") ? name.substr(0, name.find('.')) : name;
+}
 
 bool inherits(ChildRun child, std::string_view workload, std::string_view name) {
   const bool is_of_hunt = child == ChildRun::sampled || child == ChildRun::fixed_faults;

@@ -11,6 +11,9 @@ namespace faultline::cli {
 // By the name of an option of `run`, or by a dotted key of --set.
 using OptionTexts = std::map<std::string, std::string>;
 
+// The option to which a dotted key adds, such as mvcc for mvcc.compaction. Any other name is returned as it is.
+std::string_view option_of_key(std::string_view name);
+
 // The runs that a hunt or a suite makes.
 enum class ChildRun : std::uint8_t {
   trial,         // It is only configured, without faults, to learn what the system offers.

@@ -76,22 +76,22 @@ Result<std::vector<runner::RunConfig>> check_runs(const std::string& path, const
   check_versions(path, matrix, problems);
   std::vector<ConfiguredRun> live;
   bool bad_input = false;
-  const auto add_problem = [&](std::size_t index, const Error& error) {
-    const campaign::Subject& target = matrix.targets[index];
+  const auto add_problem = [&](const TargetError& problem) {
+    const auto& [target, place, error] = problem;
     bad_input = bad_input || error.kind == ErrorKind::bad_input;
-    std::string text = fmt::format("{}:{}:{}: error: target '{}': {}{}", path, target.place.line, target.place.column,
-                                   target.name, error.message, error.remedy.empty() ? "" : "; " + error.remedy);
+    std::string text =
+        fmt::format("{}:{}:{}: error: target '{}': {}{}", path, place.line, place.column, matrix.targets[target].name,
+                    error.message, error.remedy.empty() ? "" : "; " + error.remedy);
     if (std::find(problems.begin(), problems.end(), text) == problems.end()) problems.push_back(std::move(text));
   };
-  std::set<std::pair<std::size_t, campaign::Options>> asked;  // many seeds share them
+  std::set<std::tuple<std::size_t, campaign::Options, decltype(RunSpec::places)>> asked;  // many seeds share them
   for (const RunSpec& run : matrix.runs) {
-    if (!asked.emplace(run.target, run.options).second) continue;
+    if (!asked.emplace(run.target, run.options, run.places).second) continue;
     const auto fine = possible_in_budget(matrix, run, console);
-    if (!fine) add_problem(run.target, fine.error());
+    if (!fine) add_problem({run.target, matrix.targets[run.target].place, fine.error()});
     if (const auto config = fine ? fine.value() : std::nullopt) live.emplace_back(run, *config);
   }
-  if (const auto unused = option_unused_by_all(live); unused && problems.empty())
-    add_problem(unused->first, unused->second);
+  if (const auto unused = option_unused_by_all(matrix, live); unused && problems.empty()) add_problem(*unused);
   if (problems.empty()) return std::vector(std::from_range, std::views::values(live));
   return bad_input ? Error::bad_input(join(problems, "\n")) : Error::environment(join(problems, "\n"));
 }

@@ -14,6 +14,7 @@
 #include "adapters/cli/run/features.hpp"
 #include "adapters/features/simulator/commands/simulated.hpp"
 #include "adapters/options/catalogue.hpp"
+#include "adapters/options/inheritance.hpp"
 #include "adapters/options/password.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
@@ -64,14 +65,21 @@ Result<std::optional<runner::RunConfig>> possible(const Matrix& matrix, const Ru
   return std::optional(config.value());
 }
 
-std::optional<TargetError> option_unused_by_all(const std::vector<ConfiguredRun>& runs) {
+std::optional<TargetError> option_unused_by_all(const Matrix& matrix, const std::vector<ConfiguredRun>& runs) {
   for (const auto& [run, config] : runs) {
     for (const auto& [name, error] : config.unused_options) {
-      const auto uses_it = [&](const ConfiguredRun& other) {
-        return other.first.target == run.target && other.first.options.contains(name) &&
-               !std::ranges::contains(std::views::keys(other.second.unused_options), name);
+      const auto covers_it = [&](const auto& key) { return key.first == name || key.first == option_of_key(name); };
+      const auto is_meant = [&](const auto& key) { return covers_it(key) || option_of_key(key.first) == name; };
+      const auto place_for = [&](const RunSpec& one) {
+        const auto own = std::ranges::find_if(one.places, is_meant);
+        return own != one.places.end() ? own->second : matrix.targets[one.target].place;
       };
-      if (std::ranges::none_of(runs, uses_it)) return TargetError{run.target, error};
+      const auto uses_it = [&](const ConfiguredRun& other) {
+        return other.first.target == run.target && place_for(other.first) == place_for(run) &&
+               std::ranges::any_of(other.first.options, is_meant) &&
+               std::ranges::none_of(other.second.unused_options, covers_it);
+      };
+      if (std::ranges::none_of(runs, uses_it)) return TargetError{run.target, place_for(run), error};
     }
   }
   return std::nullopt;

@@ -14,9 +14,13 @@ Result<Request> settings_of(const campaign::Matrix& matrix, const campaign::RunS
 Result<std::optional<runner::RunConfig>> possible(const campaign::Matrix& matrix, const campaign::RunSpec& run,
                                                   Console& console);
 using ConfiguredRun = std::pair<campaign::RunSpec, runner::RunConfig>;
-using TargetError = std::pair<std::size_t, Error>;
-// An option that the runs of a target share is refused only if none of them uses it.
-std::optional<TargetError> option_unused_by_all(const std::vector<ConfiguredRun>& runs);
+struct TargetError {
+  std::size_t target;
+  campaign::Place place;
+  Error error;
+};
+// A key of the file is refused if none of the runs that it is given to uses it. Each target counts alone.
+std::optional<TargetError> option_unused_by_all(const campaign::Matrix& matrix, const std::vector<ConfiguredRun>& runs);
 // See Matrix::tested. Empty without a live run.
 std::string digest_of_tested(const std::vector<runner::RunConfig>& configs);
 // Warns of each [[known]] table whose date has passed.

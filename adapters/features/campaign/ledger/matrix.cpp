@@ -73,7 +73,7 @@ class Expansion {
                     find_option(*find_verb(target.simulated ? "sim" : "run"), option) == nullptr
                         ? "; use a separate [[matrix]] for the targets that have it"
                         : fmt::format(" (target '{}', {})", target.name, target.simulated ? "simulated" : "live"));
-    if (told_.emplace(item.place.line, item.place.column).second) problem(item.place, text);
+    if (told_.insert(item.place).second) problem(item.place, text);
     return false;
   }
 
@@ -195,7 +195,8 @@ class Expansion {
                   .canary = cell.canary,
                   .seed = seed,
                   .options = options,
-                  .has_fresh_seed = block.has_fresh_seeds};
+                  .has_fresh_seed = block.has_fresh_seeds,
+                  .places = places_in(block)};
       draw(block, run);
       run.id = fmt::format("{:05}-{}-{}-{}-{}", run.index + 1, target, slug(cell.workload), slug(cell.nemesis), seed);
       std::string key = fmt::format("{} {} {} {} {}", target, cell.workload, cell.nemesis, seed, block.canary);
@@ -206,6 +207,15 @@ class Expansion {
       }
       matrix_.runs.push_back(std::move(run));
     }
+  }
+
+  static std::map<std::string, Place> places_in(const Block& block) {
+    std::map<std::string, Place> places;
+    for (const auto& [name, item] : block.fixed) places[name] = item.place;
+    for (const Lists* lists : {&block.lists, &block.swarm}) {
+      for (const auto& [name, items] : *lists) places[name] = items.front().place;
+    }
+    return places;
   }
 
   static void draw(const Block& block, RunSpec& run) {
@@ -255,15 +265,13 @@ class Expansion {
   MatrixFile& file_;
   Matrix& matrix_;
   UnnamedFaults unnamed_;
-  std::set<std::pair<std::size_t, std::size_t>> told_;
+  std::set<Place> told_;
   std::set<std::string> keys_;
   bool too_many_ = false, twice_ = false;
 };
 
 Error error_of_problems(std::string_view path, std::vector<Problem> problems) {
-  std::stable_sort(problems.begin(), problems.end(), [](const Problem& a, const Problem& b) {
-    return std::pair(a.place.line, a.place.column) < std::pair(b.place.line, b.place.column);
-  });
+  std::ranges::stable_sort(problems, {}, &Problem::place);
   std::vector<std::string> lines;
   for (const Problem& problem : problems)
     lines.push_back(fmt::format("{}:{}:{}: error: {}", path, problem.place.line, problem.place.column, problem.text));

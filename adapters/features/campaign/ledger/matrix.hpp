@@ -28,6 +28,7 @@ namespace faultline::campaign {
 // Of the file: 1-based.
 struct Place {
   std::size_t line = 0, column = 0;
+  auto operator<=>(const Place&) const = default;
 };
 
 using Options =
@@ -75,9 +76,10 @@ struct RunSpec {
   std::size_t target = 0, cell = 0;
   std::size_t canary = none;
   std::uint64_t seed = 0;
-  Options options;              // with workload and nemesis
-  bool has_fresh_seed = false;  // The run chooses one, and `seed` is only its number in the cell.
-  bool upgrades_later = false;  // See Request.
+  Options options;                           // with workload and nemesis
+  bool has_fresh_seed = false;               // The run chooses one, and `seed` is only its number in the cell.
+  bool upgrades_later = false;               // See Request.
+  std::map<std::string, Place> places = {};  // of the options that its matrix gives, and not its target
 };
 
 struct Cell {

@@ -99,8 +99,9 @@ Result<campaign::HuntOffer> offer_of(campaign::Matrix& matrix, const SavedFindin
     runs.emplace_back(run, fine.value().value_or(runner::RunConfig()));
   }
   // The run with the usual faults, which is not among these, may use --clock-skew.
-  runs.push_back({{.target = run.target, .options = {{"clock-skew", ""}}}, {}});
-  if (const auto unused = option_unused_by_all(runs)) return unused->second;
+  if (campaign::allows_default_faults(target.options, offer))
+    runs.push_back({{.target = run.target, .options = {{"clock-skew", ""}}}, {}});
+  if (const auto unused = option_unused_by_all(matrix, runs)) return unused->error;
   std::vector<runner::RunConfig> with_given_faults{with_named_faults(matrix, config.value())};
   for (const auto& [name, reproducer] : regressions) {
     runner::RunConfig& test = with_given_faults.emplace_back(config.value());

@@ -92,7 +92,20 @@ std::deque<std::string> workloads_due(const Matrix& matrix, const HuntOffer& off
   return due;
 }
 
+bool allows_group(const Options& given, const HuntOffer& offer, const std::string& group) {
+  const auto is_in = [&](const char* option) {
+    return given.contains(option) && std::ranges::contains(split(given.at(option), ','), group);
+  };
+  const bool is_usual = !given.contains("nemesis") && !std::ranges::contains(offer.avoided_groups, group);
+  return (is_usual || is_in("nemesis")) && !is_in("without");
+}
+
 }  // namespace
+
+bool allows_default_faults(const Options& given, const HuntOffer& offer) {
+  const auto allows = [&](const std::string& group) { return allows_group(given, offer, group); };
+  return !given.contains("nemesis") && std::ranges::all_of(split("partition,kill,pause,clock", ','), allows);
+}
 
 HuntPlanner::HuntPlanner(const Matrix& matrix, HuntState& state, const FindingTally& tally, HuntOffer offer)
     : matrix_(matrix),
@@ -104,21 +117,13 @@ HuntPlanner::HuntPlanner(const Matrix& matrix, HuntState& state, const FindingTa
       due_workloads_(workloads_due(matrix, offer_)) {
   const std::string& main = offer_.workloads.front();
   const Options& given = matrix.targets[matrix.hunt->target].options;
-  const auto names = [&](const char* option, const std::string& group) {
-    return given.contains(option) && std::ranges::count(split(given.at(option), ','), group) > 0;
-  };
-  const auto allows = [&](const std::string& group) {
-    const bool is_usual = !given.contains("nemesis") && std::ranges::count(offer_.avoided_groups, group) == 0;
-    return (is_usual || names("nemesis", group)) && !names("without", group);
-  };
+  const auto allows = [&](const std::string& group) { return allows_group(given, offer_, group); };
   if (given.contains("nemesis"))
     std::ranges::copy_if(split(given.at("nemesis"), ','), std::back_inserter(owed_groups_), allows);
   if (owed_groups_.size() == 1) owed_groups_.clear();  // every run has it alone
   for (const auto& [name, options] : offer_.regressions) first_runs_.emplace_back("regression " + name, options);
   first_runs_.emplace_back(usual_stage, usual_options());
-  const bool allows_default_faults =
-      !given.contains("nemesis") && std::ranges::all_of(split("partition,kill,pause,clock", ','), allows);
-  if (const auto skewed = allows_default_faults ? run_with_skew(matrix, offer_) : std::nullopt)
+  if (const auto skewed = allows_default_faults(given, offer_) ? run_with_skew(matrix, offer_) : std::nullopt)
     first_runs_.emplace_back("the default faults", *skewed);
   for (const std::string& workload : contended_workloads(matrix, offer_)) {
     first_runs_.emplace_back(contention_stage,

@@ -45,6 +45,9 @@ struct PlannedRun {
   Duration lasts{};                      // if the planner has chosen it
 };
 
+// Whether a hunt with these options may make a run with the default faults of `faultline run`.
+bool allows_default_faults(const Options& given, const HuntOffer& offer);
+
 class HuntPlanner {
  public:
   // The references outlive it. The matrix has the runs that are done.
