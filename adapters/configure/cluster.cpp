@@ -3,6 +3,8 @@
 
 #include <fmt/ranges.h>
 
+#include <ranges>
+
 #include "adapters/options/catalogue.hpp"
 #include "next_versions.hpp"
 #include "supplies.hpp"
@@ -78,6 +80,13 @@ Result<void> check_size(const RunBasis& run, std::size_t nodes) {
                           "choose another number, or remove --nodes");
 }
 
+bool takes_gomaxprocs(const TestedSystem& system, std::size_t nodes) {
+  if (!system.description) return system.row->facts.reads_gomaxprocs;
+  return std::ranges::any_of(std::views::iota(1UZ, nodes + 1), [&](std::size_t number) {
+    return !system.description->node.launch_of(number).environment.contains("GOMAXPROCS");
+  });
+}
+
 Result<Request> defaults_of_system(const RunBasis& run, const WorkloadInfo& workload, std::size_t nodes) {
   if (run.system.description) return defaults_of(*run.system.description, workload.name);
   const auto supplied = supplies_of(run.system.row->facts.feature).target_defaults;
@@ -141,7 +150,9 @@ Result<ChosenCluster> resolve_cluster(const RunBasis& run, const WorkloadInfo& w
   all.insert(all.end(),
              {nodes, reads.idle_if(workload.objects == Objects::locks), asked.fsync.idle_if(!is_supervised),
               asked.deterministic, asked.seed, first_of(asked.recovers_within, defaults.value().recovers_within)});
-  const auto gomaxprocs = first_of(asked.gomaxprocs, preset.gomaxprocs).idle_if(!facts.reads_gomaxprocs);
+  // A run.toml has what its preset has sampled, and a schedule in place of the preset.
+  const auto& sampled = run.has_stored_schedule() ? asked.gomaxprocs : preset.gomaxprocs;
+  const auto gomaxprocs = first_of(asked.gomaxprocs, sampled).idle_if(!takes_gomaxprocs(run.system, nodes()));
   if (is_supervised) all.insert(all.end(), {asked.network, gomaxprocs, asked.fails_over_within});
   if (std::ranges::contains(paths, "lease")) all.push_back(asked.max_clock_drift.idle_if(reads() != "lease"));
   // raftd has only etcd's JSON gateway.

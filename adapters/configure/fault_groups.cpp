@@ -117,9 +117,9 @@ Result<FaultGroups> resolve_fault_groups(const RunBasis& run, const runner::RunC
     groups.keys["power.mechanism"] = "image";
   const bool has_faults =
       !groups.names.empty() || run.schedule != nullptr || run.has_preset() || run.placed.runs_commands;
-  groups.options = {
-      groups.names.empty() ? asked.nemesis.with("none") : asked.nemesis.with(groups.names), asked.mark,
-      first_of(asked.require_faults, asked.require_faults.with(usually_required(run))).idle_if(!has_faults)};
+  const auto required = first_of(asked.require_faults, asked.require_faults.with(usually_required(run)));
+  groups.options = {groups.names.empty() ? asked.nemesis.with("none") : asked.nemesis.with(groups.names), asked.mark,
+                    required.idle_if(!has_faults && required() != "none")};
   const auto of_upgrades = can_upgrade(run, usual) ? upgrade_options(run) : OptionList();
   if (!of_upgrades) return of_upgrades.error();
   groups.options.append_range(of_upgrades.value());

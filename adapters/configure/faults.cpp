@@ -85,14 +85,21 @@ Result<ChosenFaults> resolve_faults(const RunBasis& run, const runner::RunConfig
 
 ChosenFaults with_used_keys(const RunBasis& run, ChosenFaults faults, const std::vector<std::string>& groups,
                             bool are_groups_sampled) {
+  const Request& asked = run.asked;
+  // The keys of a file go with its faults, which a flag may replace.
+  const bool has_faults_of_file = !asked.is_stored && !run.has_stored_schedule() && !asked.is_typed(asked.nemesis) &&
+                                  !asked.is_typed(asked.schedule);
   for (const auto& [dotted, text] : FaultKeys(faults.keys)) {
     const auto parts = split(dotted, '.');
     const bool is_in_run = std::ranges::contains(groups, parts[0]);
     if (parts[1] == "mechanism" || (is_in_run && !(run.has_preset() && parts[1] == "interval"))) continue;
     faults.keys.erase(dotted);
     faults.config.pinned.erase({parts[0], parts[1]});
-    const std::string key = "nemesis." + dotted, idle = "--set " + key + " has no effect";
-    if (!run.asked.keys_of_set.contains(key) || are_groups_sampled) continue;
+    const std::string key = "nemesis." + dotted;
+    const bool is_typed = asked.keys_of_set.contains(key);
+    const bool is_demanded = is_typed || (has_faults_of_file && asked.fault_keys.contains(dotted));
+    if (!is_demanded || are_groups_sampled) continue;
+    const std::string idle = (is_typed ? "--set " : "") + key + " has no effect";
     faults.unused_keys.emplace_back(
         key, run.schedule != nullptr ? Error::bad_input(idle + " with --schedule", "change the schedule instead")
              : is_in_run

@@ -68,7 +68,7 @@ Result<OptionList> resolve_load(const RunBasis& run, const WorkloadInfo& workloa
   }
   OptionList options{first_of(asked.concurrency, preset.concurrency, mvcc.defaults.concurrency, usual.concurrency),
                      first_of(asked.keys, preset.keys, mvcc.defaults.keys, usual.keys,
-                              workload.name == "long-fork" ? asked.keys.with(20) : asked.keys)
+                              workload.name == "long-fork" ? asked.keys.with(20) : asked.keys.cleared())
                          .idle_if(workload.objects == Objects::accounts),
                      first_of(asked.rate, placed.rate, preset.rate, mvcc.defaults.rate, usual.rate),
                      first_of(asked.time_limit, placed.time_limit, usual.time_limit),

@@ -38,7 +38,31 @@ Request sample_defaults(const RunBasis& run, const MvccSettings& sampled) {
   return defaults;
 }
 
+// A run.toml lists all settings, up to the last one, whether or not its run uses them. Flags add theirs behind these.
+std::vector<std::string> own_pins(const Request& asked) {
+  std::vector<std::string> pins = asked.mvcc();
+  const std::vector<MvccSettingInfo> all = mvcc_setting_infos();
+  const auto last = std::ranges::find(pins, all.back().name, [](const auto& pin) { return split(pin, '=').front(); });
+  if (last != pins.end() && last - pins.begin() > std::ssize(all) / 2) pins.erase(pins.begin(), last + 1);
+  return pins;
+}
+
 }  // namespace
+
+std::vector<runner::UnusedOption> unused_pins(const RunBasis& run, const runner::RunConfig& config) {
+  if (!config.mvcc) return {};
+  const runner::SystemConfig& system = config.system;
+  const bool starts_server = !system.description && system.placement.is_this_machine;
+  const bool has_faults = !config.faults.packages.empty() || config.faults.schedule;
+  const MvccRun facts{.starts_server = starts_server,
+                      .starts_etcd = starts_server && config.mvcc->is_etcd,
+                      .has_faults = has_faults,
+                      .has_random_faults = has_faults && run.schedule == nullptr && !run.has_preset()};
+  std::vector<runner::UnusedOption> unused;
+  for (const auto& [name, reason] : idle_settings(own_pins(run.asked), *config.mvcc, facts))
+    unused.emplace_back("mvcc." + name, Error::bad_input("mvcc setting " + name + " " + reason, "remove it"));
+  return unused;
+}
 
 Result<SampledMvcc> resolve_mvcc(const RunBasis& run, const WorkloadInfo& workload) {
   if (workload.name != "mvcc") return SampledMvcc();

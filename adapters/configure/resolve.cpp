@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include <ranges>
+
 #include "adapters/live/secrets/secret_search.hpp"
 #include "adapters/run/model_program/command.hpp"
 #include "adapters/run/sampling.hpp"
@@ -62,8 +64,11 @@ Result<TestedSystem> with_files(TestedSystem system, const runner::Placement& pl
   return system;
 }
 
+Result<RunConfig> resolve_stages(const Request& asked, const Schedule* schedule, Progress& console);
+
 // Adds what only a finished configuration can decide: the operations of a model program, and where it is executed.
-Result<RunConfig> completed(const RunBasis& run, RunConfig config, Decided decided, const ChosenFaults& faults) {
+Result<RunConfig> completed(const RunBasis& run, RunConfig config, Decided decided, const ChosenFaults& faults,
+                            Progress& console) {
   FL_STAGE(proposed, propose_operations(config));
   config.proposed = proposed;
   if (proposed) config.workload = proposed->info();
@@ -75,9 +80,18 @@ Result<RunConfig> completed(const RunBasis& run, RunConfig config, Decided decid
   }
   config.unused_options = unused_options(run, decided.options);
   config.unused_options.append_range(faults.unused_keys);
+  config.unused_options.append_range(unused_pins(run, config));
   if (!config.unused_options.empty() && !run.asked.ignore_unused()) return config.unused_options.front().second;
   config.toml = decided.request(run.system).to_toml();
-  return config;
+  // An idle option is in the configuration by now. To leave it out, the run is resolved without it.
+  OptionList idle;
+  for (const Option& option : decided.options) {
+    if (std::ranges::contains(std::views::keys(config.unused_options), option.name())) idle.push_back(option.cleared());
+  }
+  if (idle.empty()) return config;
+  auto without = resolve_stages(run.asked.including(idle), run.schedule, console);
+  if (without) without.value().unused_options = config.unused_options;
+  return without;
 }
 
 Result<RunConfig> resolve_stages(const Request& asked, const Schedule* schedule, Progress& console) {
@@ -106,7 +120,7 @@ Result<RunConfig> resolve_stages(const Request& asked, const Schedule* schedule,
   if (auto fitting = check_keys_and_values(loaded); !fitting) return fitting.error();
   FL_STAGE(faults, resolve_faults(run, loaded, groups));
   const Decided all = with_load.with(faults.options).with(resolve_check(asked, faults), faults.keys);
-  return completed(run, config_of(all, &faults.config), all, faults);
+  return completed(run, config_of(all, &faults.config), all, faults, console);
 }
 
 // The placement needs the faults, and only the cluster tells which nodes those may name.

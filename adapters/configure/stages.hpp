@@ -93,6 +93,8 @@ struct SampledMvcc {
   OptionList options = {};
 };
 Result<SampledMvcc> resolve_mvcc(const RunBasis& run, const WorkloadInfo& workload);
+// The settings that the user has pinned, and that this run does not use, with names such as mvcc.snapshot-count.
+std::vector<runner::UnusedOption> unused_pins(const RunBasis& run, const runner::RunConfig& config);
 
 // --- cluster.cpp
 
@@ -140,7 +142,7 @@ struct ChosenFaults {
 };
 // `so_far` is the run with its fault groups and its load.
 Result<ChosenFaults> resolve_faults(const RunBasis& run, const runner::RunConfig& so_far, const FaultGroups& groups);
-// Keeps the keys that have an effect on faults of these groups. Any other from --set is listed as unused, unless the
+// Keeps the keys that have an effect on faults of these groups. Any other of the user's is listed as unused, unless the
 // groups were sampled.
 ChosenFaults with_used_keys(const RunBasis& run, ChosenFaults faults, const std::vector<std::string>& groups,
                             bool are_groups_sampled = false);
@@ -154,7 +156,6 @@ runner::CheckConfig check_config(const Request& stored);
 
 // --- unused_options.cpp
 
-// An option may be listed twice. Its first error is the more helpful one.
 std::vector<runner::UnusedOption> unused_options(const RunBasis& run, const OptionList& returned);
 
 }  // namespace faultline::cli

@@ -52,7 +52,9 @@ std::vector<Advice> advice_for_options(const Request& asked) {
        "has no effect in a run without an upgrade",
        "name the next version with --upgrade-to and allow the fault upgrade, or remove it"},
       {{asked.protocol, asked.skip_hashkv}, "applies only to etcd", "remove it"},
-      {{asked.gomaxprocs}, "applies only to a server that faultline starts, and that may be written in Go"},
+      {{asked.gomaxprocs},
+       "applies only to a server that faultline starts, that may be written in Go, and whose description does not set "
+       "GOMAXPROCS"},
       {{asked.max_clock_drift},
        "applies only to a raftd that faultline starts with --reads lease",
        "remove it; a description has the key max-clock-drift"},
@@ -89,8 +91,11 @@ std::vector<runner::UnusedOption> unused_options(const RunBasis& run, const Opti
   std::vector<runner::UnusedOption> unused;
   const auto add_if_unused = [&](const Option& option, const std::string& reason, const char* remedy) {
     auto same = returned | std::views::filter([&](const Option& one) { return one.name() == option.name(); });
-    const bool is_demanded = asked.is_typed(option) || (option.is_chosen() && same.empty());
-    if (is_demanded && std::ranges::all_of(same, &Option::is_idle))
+    // A file may be a copy of a run.toml, so it asks only for values that the run would not have anyway.
+    const bool is_own_value = same.empty() || (!asked.is_stored && std::ranges::any_of(same, &Option::is_chosen));
+    const bool is_demanded = asked.is_typed(option) || (option.is_chosen() && is_own_value);
+    const bool is_listed = std::ranges::contains(std::views::keys(unused), option.name());
+    if (is_demanded && !is_listed && std::ranges::all_of(same, &Option::is_idle))
       unused.emplace_back(option.name(), Error::bad_input(fmt::format("--{} {}", option.name(), reason), remedy));
   };
   for (const auto& [options, reason, remedy] : advice_for_options(asked)) {

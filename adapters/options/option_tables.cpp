@@ -153,7 +153,7 @@ std::vector<OptionSpec> system_and_client_options() {
       {"log-entries", number, "N", "",
        "etcd: take a snapshot every N entries and keep N, so that lagging members get snapshots", ""},
       {"max-clock-drift", share, "SHARE", "0.01", "clock drift that raftd's lease reads tolerate; 0.01 is 1 %", ""},
-      {"gomaxprocs", number, "N", "", "set GOMAXPROCS for the nodes, unless their description sets it", "", rare,
+      {"gomaxprocs", number, "N", "", "set GOMAXPROCS for the nodes whose description does not set it", "", rare,
        hunt_and_suite},
       {"maelstrom", list, "NAME=VALUE,…", "",
        "settings of --target maelstrom, such as latency=100ms; also --set maelstrom.NAME=VALUE", "", rare,

@@ -338,8 +338,9 @@ void RequestReader::read_file(const std::string& path, std::string_view section)
     return;
   }
   std::error_code ignored;
+  const std::filesystem::path file = path;
   const bool is_stored =
-      !section.empty() || exists(std::filesystem::path(path).parent_path() / "history.jsonl", ignored);
+      !section.empty() || (file.filename() == "run.toml" && exists(file.parent_path() / "history.jsonl", ignored));
   if (is_stored) upgrade_options_of_run(*chosen);
   std::vector<std::string> packages;
   // Tables have no order, and the same seed gives other faults if their groups change places.

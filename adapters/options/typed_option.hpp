@@ -23,7 +23,7 @@ class Option {
   [[nodiscard]] bool is_chosen() const { return is_asked_for() && text_ != fallback_; }
   [[nodiscard]] std::string text() const;
   // As it is stored or passed on to a child run: with a reference in place of each secret; see secret_options.hpp.
-  [[nodiscard]] std::string concealed_text() const { return text_.value_or(std::string(fallback_)); }
+  [[nodiscard]] std::string concealed_text() const { return text_.value_or(fallback_); }
 
   template <class Type>
   void set(const Type& value) {
@@ -56,12 +56,18 @@ class Option {
     return copy;
   }
   [[nodiscard]] bool is_idle() const { return is_idle_; }
+  // The value of `other`, if that is given, becomes its default.
+  [[nodiscard]] auto defaulting_to(this auto copy, const Option& other) {
+    copy.fallback_ = other.text_.value_or(copy.fallback_);
+    return copy;
+  }
 
  private:
   friend struct Request;
   void set_text(const std::string& text);
 
-  std::string_view name_, fallback_;
+  std::string_view name_;
+  std::string fallback_;
   bool is_flag_, is_idle_ = false;
   std::optional<std::string> text_;
 };
@@ -88,11 +94,12 @@ struct TypedOption : Option {
 
 using OptionList = std::vector<Option>;
 
-// The first that is given, or else the default.
+// The first that is given, or else the default. Its own default is the value that would hold without it.
 template <OptionKind kind>
 TypedOption<kind> first_of(const TypedOption<kind>& first, const auto&... others) {
-  for (const TypedOption<kind>* option : {&first, &others...}) {
-    if (option->is_given()) return *option;
+  if constexpr (sizeof...(others) > 0) {
+    const TypedOption<kind> next = first_of(others...);
+    if (next.is_given()) return first.is_given() ? first.defaulting_to(next) : next;
   }
   return first;
 }

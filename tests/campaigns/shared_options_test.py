@@ -31,6 +31,36 @@ class SharedOptions(AsAUser):
             self.write('c.toml', CAMPAIGN.format(option=option, matrix=idle))
             self.expect('faultline campaign c.toml --dry-run', 64, f"c.toml:2:.*target 'raftd': --{option.split()[0]} ")
 
+    def test_a_key_of_a_matrix_must_be_used_by_a_run_of_that_matrix(self):
+        second = '\n[[matrix]]\ntarget = "raftd"\nseeds = "2..2"\nttl = "3s"\nworkload = '
+        first = 'ttl = "3s"\nworkload = "lock"'
+        self.write('c.toml', CAMPAIGN.format(option='', matrix=first + second + '["set", "lock"]'))
+        self.sh('faultline campaign c.toml --dry-run')
+        self.write('c.toml', CAMPAIGN.format(option='', matrix=first + second + '"set"'))
+        self.expect('faultline campaign c.toml --dry-run', 64, "c.toml:15:.*target 'raftd': --ttl ")
+
+    def test_a_key_of_a_target_is_refused_if_each_run_that_could_use_it_has_its_own(self):
+        second = '\n[[matrix]]\ntarget = "raftd"\nseeds = "2..2"\nworkload = "lock"\n'
+        self.write('c.toml', CAMPAIGN.format(option='ttl = "3s"', matrix=second))
+        self.sh('faultline campaign c.toml --dry-run')
+        self.write('c.toml', CAMPAIGN.format(option='ttl = "3s"', matrix=second + 'ttl = "5s"'))
+        self.expect('faultline campaign c.toml --dry-run', 64, "c.toml:2:.*target 'raftd': --ttl ")
+
+    def test_an_mvcc_setting_is_refused_only_if_no_run_uses_it(self):
+        for key in ('set.mvcc.fault-interval = "1s"', 'mvcc = "fault-interval=1s"'):
+            matrix = key + '\nworkload = ["register", "mvcc"]\nnemesis = '
+            self.write('c.toml', CAMPAIGN.format(option='', matrix=matrix + '["none", "kill"]'))
+            self.sh('faultline campaign c.toml --dry-run')
+            self.write('c.toml', CAMPAIGN.format(option='', matrix=matrix + '"none"'))
+            self.expect('faultline campaign c.toml --dry-run', 64, 'c.toml:10:.*mvcc setting fault-interval')
+
+    def test_a_hunt_takes_a_clock_skew_only_if_it_may_inject_the_default_faults(self):
+        hunt = 'name = "h"\nhunt.target = "r"\nbudget.total = "5m"\n[targets.r]\ntarget = "raft"\nclock-skew = "10s"\n'
+        self.write('h.toml', hunt)
+        self.sh('faultline campaign h.toml --dry-run')
+        self.write('h.toml', hunt + 'without = "clock"\n')
+        self.expect('faultline campaign h.toml --dry-run', 64, '--clock-skew has no effect')
+
     def test_a_preset_that_only_another_target_can_play_is_refused(self):
         both = CAMPAIGN.format(option='[targets.running]\nendpoints = ["http://127.0.0.1:1"]', matrix='nemesis = "preset:kill"')
         self.write('c.toml', both.replace('target = "raftd"', 'target = ["raftd", "running"]'))

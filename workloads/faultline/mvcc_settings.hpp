@@ -5,6 +5,7 @@
 #include <faultline/generator.hpp>
 #include <faultline/result.hpp>
 
+#include <map>
 #include <span>
 #include <string>
 #include <vector>
@@ -57,6 +58,16 @@ struct MvccChoices {
 Result<MvccSettings> sample_mvcc_settings(const MvccChoices& choices);
 // Every setting, as it is pinned.
 std::vector<std::string> pins_of(const MvccSettings& settings);
+
+// What some settings need, to have an effect.
+struct MvccRun {
+  bool starts_server, starts_etcd;  // with the flags that Faultline chooses
+  bool has_faults, has_random_faults;
+};
+// The names of the pins that ask for something that this run does not do, each with the reason. A pin that turns
+// something off is never one, and neither is one that only a sampled setting keeps from having an effect.
+std::map<std::string, std::string> idle_settings(const std::vector<std::string>& pinned, const MvccSettings& settings,
+                                                 const MvccRun& run);
 
 struct MvccSettingInfo {
   std::string_view name, meaning;

@@ -226,6 +226,34 @@ Result<MvccSettings> sample_mvcc_settings(const MvccChoices& choices) {
   return settings;
 }
 
+std::map<std::string, std::string> idle_settings(const std::vector<std::string>& pinned, const MvccSettings& settings,
+                                                 const MvccRun& run) {
+  const auto is_pinned = [&](std::string_view name) {
+    return std::ranges::any_of(pinned, [&](const auto& pin) { return pin.starts_with(fmt::format("{}=", name)); });
+  };
+  const std::tuple<std::string_view, bool, const char*> needs[] = {
+      {"snapshot-count", run.starts_server, "needs a built-in target on this machine"},
+      {"batch-limit catch-up-entries progress-interval", run.starts_etcd, "needs --target etcd on this machine"},
+      {"election-timeout", run.starts_server || run.has_faults, "needs a built-in target on this machine, or faults"},
+      {"fault-interval", run.has_random_faults, "needs random faults, so neither --preset nor --schedule"},
+      {"compact-newest physical",
+       settings.compaction > Duration() || !(is_pinned("compaction") || settings.others_write),
+       "has no effect, since no client compacts in this run"},
+      {"create-after-progress", settings.progress || !is_pinned("progress"), "has no effect with progress=off"},
+      {"range-deletes transactions old-ranges old-ranges-in-writes serializable leases watches start-recent "
+       "start-compacted start-future create-after-progress",
+       !settings.kubernetes || !is_pinned("kubernetes"), "has no effect with kubernetes=on"}};
+  const std::vector<std::string> values = pins_of(settings);
+  std::map<std::string, std::string> idle;
+  for (const auto& [names, is_met, reason] : needs) {
+    for (const std::string_view name : words_in(names)) {
+      if (!is_met && is_pinned(name) && !std::ranges::contains(values, fmt::format("{}=off", name)))
+        idle.emplace(name, reason);
+    }
+  }
+  return idle;
+}
+
 std::vector<std::string> pins_of(const MvccSettings& settings) {
   std::vector<std::string> pins;
   for (const Setting& row : all_settings) {

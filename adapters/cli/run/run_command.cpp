@@ -139,6 +139,7 @@ int run_and_print(Request asked, Console& console, const Schedule* schedule, con
     console.note("the options of " + harmless_line(asked.arguments.front()) + " count as given");
   if (!prepared) return fail(prepared.error(), console);
   const runner::RunConfig& config = prepared.value().config;
+  for (const auto& [name, error] : config.unused_options) console.note("ignored: " + error.message);
   const auto starts = consent().ask(config, asked.yes(), console);
   if (!starts) return fail(starts.error(), console);
   if (!starts.value()) return 0;

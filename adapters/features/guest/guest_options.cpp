@@ -68,6 +68,7 @@ deterministic::GuestRun guest_run_of(Request asked, const runner::RunConfig& con
   }
   asked.deterministic.unset();
   asked.guest_path.unset();
+  asked.ignore_unused.set(true);  // Which options to refuse has been decided outside.
   asked.out.set("/run/runs");
   // The verdict that counts is found outside, so its limits do not change the run.
   asked.threads.set("1");

@@ -5,6 +5,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <ranges>
 
 #include "adapters/configure/supplies.hpp"
 #include "adapters/features/containers/feature.hpp"
@@ -40,6 +41,7 @@ run = ["/bin/true"]
 register = { keys = 4, rate = "40/s" }
 set = {}
 lease = { ttl = "4s" }
+bank = { keys = 6 }
 )toml";
   }
   void TearDown() override { std::filesystem::remove_all(folder_); }
@@ -53,6 +55,12 @@ lease = { ttl = "4s" }
     std::erase(words, "");
     const auto asked = Request::parse(*find_verb("run"), words);
     return asked ? resolve(asked.value(), quiet_) : asked.error();
+  }
+
+  // Empty if the run is accepted.
+  std::string refusal_of(const std::string& line) {
+    const auto config = resolved(line);
+    return config ? "" : config.error().message;
   }
 
   // As `faultline run DIRECTORY/run.toml` would.
@@ -83,12 +91,13 @@ TEST_F(Resolve, AStoredConfigurationGivesThatConfigurationAgain) {
   const std::vector<std::vector<std::string>> choices{
       {"", "--target etcd", "--target redis", "--system HERE", "--target maelstrom --binary /bin/true",
        "--endpoints http://127.0.0.1:1", "--endpoints http://127.0.0.1:1 --command true --max-outage 4s"},
-      {"", "", "--workload set", "--workload lease", "--workload mvcc", "--workload long-fork"},
+      {"", "", "--workload set", "--workload lease", "--workload mvcc", "--workload long-fork", "--workload lock",
+       "--workload bank"},
       {"", "", "--preset hunt", "--nemesis none", "--nemesis pause,kill --set nemesis.pause.interval=2s",
        "--nemesis clock --clock-skew 5s", "--nemesis upgrade --upgrade-to /bin/true --rollback"},
       {"", "", "--nodes 5", "--rate 80/s", "--time-limit 1m", "--operation-timeout 8s", "--online"}};
   std::size_t accepted = 0;
-  for (std::uint64_t seed = 0; seed < 150; ++seed) {
+  for (std::uint64_t seed = 0; seed < 200; ++seed) {
     Rng rng(seed);
     std::string line = "--seed " + std::to_string(seed);
     for (const std::vector<std::string>& words : choices) line += " " + rng.pick(words);
@@ -117,12 +126,78 @@ TEST_F(Resolve, ACopyOfARunTomlTakesOtherFaultsAndAnotherWorkloadAlthoughItHasEv
   EXPECT_TRUE(changed.ok()) << changed.error().to_string();
 }
 
-TEST_F(Resolve, AnUnusedOptionThatIsIgnoredIsNamedAndChangesNothing) {
-  const auto config = resolved("--seed 1 --nemesis kill --ttl 3s --upgrade-to /bin/true --ignore-unused").value();
-  EXPECT_EQ(config.toml, resolved("--seed 1 --nemesis kill").value().toml);
-  std::set<std::string> unused;
-  for (const auto& [name, error] : config.unused_options) unused.insert(name);
-  EXPECT_EQ(unused, (std::set<std::string>{"ttl", "upgrade-to"}));
+TEST_F(Resolve, AnUnusedOptionInAFileIsRefusedUnlessItsRunHasTakenPlace) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"gomaxprocs = 2", "--gomaxprocs applies only"},
+      {"max-clock-drift = 0.2", "--max-clock-drift applies only"},
+      {"workload = 'lock'\nreads = 'lease'", "--reads has no effect"},
+      {"workload = 'bank'\nkeys = 3", "--keys has no effect"},
+      {"nemesis = ['none']\nrequire-faults = 'each'", "--require-faults has no effect"},
+      {"preset = 'hunt'\nnemesis.kill.interval = '1s'", "nemesis.kill.interval has no effect"}};
+  for (const auto& [text, message] : cases) {
+    std::filesystem::remove(folder_ / "history.jsonl");
+    for (const char* name : {"run.toml", "own.toml"}) std::ofstream(folder_ / name) << "seed = 1\n" << text;
+    EXPECT_TRUE(refusal_of("HERE/run.toml").starts_with(message)) << text;
+    std::ofstream(folder_ / "history.jsonl").close();
+    EXPECT_EQ(refusal_of("HERE/run.toml"), "") << text;
+    EXPECT_TRUE(refusal_of("HERE/own.toml").starts_with(message)) << text;
+  }
+}
+
+TEST_F(Resolve, AnUnusedValueIsRefusedInAnEditedCopyOfARunToml) {
+  std::string text = resolved("--seed 1").value().toml;
+  std::ofstream(folder_ / "run.toml") << text.replace(text.find("0.01"), 4, "0.2");
+  EXPECT_TRUE(refusal_of("HERE/run.toml").starts_with("--max-clock-drift applies only"));
+  EXPECT_EQ(refusal_of("HERE/run.toml --reads lease"), "");
+}
+
+TEST_F(Resolve, GomaxprocsIsRefusedIfTheDescriptionSetsItForAllNodes) {
+  const auto describe =
+      [this](const char* table) {
+        std::ofstream(folder_ / "own.toml")
+            << "name = 'own'\n[client]\nrun = ['/bin/true']\n[node]\nstart = ['/bin/true', '{client}', '{peer}']\n"
+            << table << "\nenvironment = { GOMAXPROCS = '1' }\n";
+      };
+  describe("");
+  EXPECT_TRUE(refusal_of("--seed 1 --system HERE/own.toml --gomaxprocs 2").starts_with("--gomaxprocs applies only"));
+  describe("[node.n1]");
+  EXPECT_EQ(refusal_of("--seed 1 --system HERE/own.toml --gomaxprocs 2"), "");
+}
+
+TEST_F(Resolve, AnMvccSettingIsRefusedOnlyByARunThatDoesNotUseIt) {
+  const std::string running = "--endpoints http://127.0.0.1:1";
+  // A pin, a run that does not use it, and one that does.
+  const std::array<std::string, 3> cases[] = {
+      {"snapshot-count=10", running, ""},           {"election-timeout=500ms", running, "--nemesis none"},
+      {"batch-limit=2", "", "--target etcd"},       {"fault-interval=1s", "--nemesis none", "--nemesis kill"},
+      {"fault-interval=1s", "--preset hunt", ""},   {"physical=on", "--set mvcc.compaction=off", ""},
+      {"leases=on", "--set mvcc.kubernetes=on", ""}};
+  for (const auto& [pin, idle, busy] : cases) {
+    for (int seed = 0; seed < 12; ++seed) {
+      const std::string line = "--workload mvcc --seed " + std::to_string(seed) + " --mvcc " + pin + " ";
+      EXPECT_TRUE(refusal_of(line + idle).starts_with("mvcc setting " + split(pin, '=').front())) << line << idle;
+      EXPECT_EQ(refusal_of(line + busy), "") << line << busy;
+    }
+  }
+  EXPECT_EQ(refusal_of("--seed 1 --workload mvcc --mvcc kubernetes=on,leases=off,progress-interval=off"), "");
+}
+
+TEST_F(Resolve, ACopyOfARunTomlHasEveryMvccSettingButAFlagBesideItIsRefused) {
+  std::ofstream(folder_ / "run.toml") << resolved("--seed 1 --workload mvcc").value().toml;
+  EXPECT_EQ(refusal_of("HERE/run.toml --seed 2 --nemesis none"), "");
+  EXPECT_TRUE(refusal_of("HERE/run.toml --mvcc batch-limit=2").starts_with("mvcc setting batch-limit"));
+  std::ofstream(folder_ / "own.toml") << "seed = 1\nworkload = 'mvcc'\nmvcc = ['batch-limit=2', 'fault-interval=1s']";
+  EXPECT_TRUE(refusal_of("HERE/own.toml").starts_with("mvcc setting batch-limit"));
+}
+
+TEST_F(Resolve, AnUnusedOptionThatIsIgnoredIsNamedOnceAndChangesNothing) {
+  const std::string line = "--seed 1 --nemesis kill --workload bank";
+  const auto plain = resolved(line).value();
+  const auto config = resolved(line + " --ttl 3s --keys 3 --gomaxprocs 2 --ignore-unused").value();
+  EXPECT_EQ(config.toml, plain.toml);
+  EXPECT_EQ(decisions_of(config), decisions_of(plain));
+  const std::multiset<std::string> unused(std::from_range, std::views::keys(config.unused_options));
+  EXPECT_EQ(unused, (std::multiset<std::string>{"gomaxprocs", "keys", "ttl"}));
 }
 
 TEST_F(Resolve, AnUnusedFaultKeyThatIsIgnoredIsNamedAndChangesNothing) {
