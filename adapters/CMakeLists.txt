@@ -17,7 +17,7 @@ target_compile_definitions(faultline_asio INTERFACE BOOST_ASIO_SEPARATE_COMPILAT
 target_compile_options(faultline_asio INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
 add_library(faultline::asio ALIAS faultline_asio)
 
-foreach(room live/clock live/disk live live/http etcd raft/daemon raft/control description run)
+foreach(room live/procfs live/clock live/disk live live/http etcd raft/daemon raft/control description run)
   add_subdirectory(${room})
 endforeach()
 

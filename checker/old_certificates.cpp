@@ -20,9 +20,7 @@ namespace {
 
 Value without_later_fields(const Value& value) {
   if (value.is_list()) {
-    std::vector<Value> items;
-    for (const Value& item : value.as_list()) items.push_back(without_later_fields(item));
-    return Value::list(std::move(items));
+    return Value::list(value.as_list(), without_later_fields);
   }
   if (!value.is_map()) return value;
   std::vector<Value::Entry> entries;

@@ -373,11 +373,7 @@ Result<action::DiskCall> action::find_disk_call(std::string_view word) {
 
 Result<action::Any> action::read(const Fault& fault, const std::vector<NodeName>& nodes) {
   const Kind* kind = find_kind(fault.kind);
-  if (kind == nullptr) {
-    std::vector<std::string_view> known;
-    for (const Kind& each : all_kinds) known.push_back(each.name);
-    return unknown_word("kind of fault", fault.kind, known);
-  }
+  if (kind == nullptr) return row_named(all_kinds, "kind of fault", fault.kind).error();
   const KindRow& row = kind_rows[kind - all_kinds.data()];
   Parameters parameters(fault, nodes);
   Any asked = row.read(parameters);

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
 #include <faultline/text.hpp>
 
 #include "history/base/parse_number.hpp"
@@ -25,8 +24,7 @@ std::string padded_token(std::string_view token, std::size_t size) {
 std::string unpadded_token(std::string_view text) {
   if (!looks_padded(text)) return std::string(text);
   const std::string token(text.substr(0, text.find('_')));
-  std::size_t size = 0;
-  std::from_chars(text.data() + token.size() + 1, text.data() + text.size(), size);
+  const std::size_t size = leading_number<std::size_t>(text.substr(token.size() + 1)).value_or(0);
   return size <= text.size() && padded_token(token, size) == text ? token : token + " (damaged)";
 }
 

@@ -82,10 +82,8 @@ std::vector<Invocation> transactions_that_read(std::span<const Value> keys) {
   constexpr std::size_t keys_at_once = 16;
   std::vector<Invocation> reads;
   for (std::size_t first = 0; first < keys.size(); first += keys_at_once) {
-    std::vector<Value> steps;
-    for (const Value& key : keys.subspan(first, std::min(keys_at_once, keys.size() - first)))
-      steps.push_back(read_step(key));
-    reads.push_back({"txn", Value::list(std::move(steps)), {}});
+    reads.push_back(
+        {"txn", Value::list(keys.subspan(first, std::min(keys_at_once, keys.size() - first)), read_step), {}});
   }
   return reads;
 }

@@ -50,9 +50,7 @@ Texts filled(Texts texts, const Texts& values) {
 Value filled_value(const Value& value, const Texts& values) {
   if (value.is_string()) return filled(value.as_text(), values);
   if (value.is_list()) {
-    std::vector<Value> items;
-    for (const Value& item : value.as_list()) items.push_back(filled_value(item, values));
-    return Value::list(std::move(items));
+    return Value::list(value.as_list(), [&](const Value& item) { return filled_value(item, values); });
   }
   if (!value.is_map()) return value;
   std::vector<Value::Entry> entries;

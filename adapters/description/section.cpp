@@ -145,9 +145,7 @@ Value Section::value_of(const toml::node& node, std::string_view key, const Allo
   if (node.is_boolean()) return **node.as_boolean();
   if (node.is_floating_point()) return **node.as_floating_point();
   if (node.is_array()) {
-    std::vector<Value> items;
-    for (const toml::node& item : *node.as_array()) items.push_back(value_of(item, key, allowed));
-    return Value::list(std::move(items));
+    return Value::list(*node.as_array(), [&](const toml::node& item) { return value_of(item, key, allowed); });
   }
   if (!node.is_table()) return text_of(node, key, allowed);
   std::vector<Value::Entry> entries;

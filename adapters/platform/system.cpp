@@ -13,7 +13,6 @@
 #include <array>
 #include <atomic>
 #include <cerrno>
-#include <charconv>
 #include <cstring>
 #include <ctime>
 #include <fstream>
@@ -21,6 +20,7 @@
 #include <thread>
 
 #include "control_groups.hpp"
+#include "history/base/parse_number.hpp"
 #include "history/base/write_bytes.hpp"
 #include "memory_left.hpp"
 #include "version.hpp"
@@ -80,9 +80,7 @@ std::uint64_t rss_now() {
   ::close(file);
   std::string_view second(text, size < 0 ? 0 : static_cast<std::size_t>(size));
   second.remove_prefix(std::min(second.find(' '), second.size() - 1) + 1);
-  std::uint64_t resident = 0;
-  std::from_chars(second.data(), second.data() + second.size(), resident);
-  return resident * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+  return leading_number<std::uint64_t>(second).value_or(0) * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
 }
 
 std::uint64_t default_memory_limit() {

@@ -1,4 +1,4 @@
-// Reads a number that is the whole of a text. Pure; not installed.
+// Reads a number that is the whole of a text, or its start. Pure; not installed.
 #pragma once
 
 #include <charconv>
@@ -15,6 +15,14 @@ std::optional<Number> parse_number(std::string_view text, std::same_as<int> auto
   Number number{};
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base...);
   if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
+  return number;
+}
+
+// The same, but anything may follow the number.
+template <class Number>
+std::optional<Number> leading_number(std::string_view text, std::same_as<int> auto... base) {
+  Number number{};
+  if (std::from_chars(text.data(), text.data() + text.size(), number, base...).ec != std::errc()) return std::nullopt;
   return number;
 }
 

@@ -17,4 +17,15 @@ inline Error unknown_word(std::string_view what, std::string_view word, std::spa
       near.empty() ? fmt::format("known: {}", fmt::join(known, ", ")) : fmt::format("did you mean '{}'?", near));
 }
 
+// The row of a table that has this name, or else that error.
+template <class Rows, class Row = std::ranges::range_value_t<Rows>>
+Result<const Row*> row_named(const Rows& rows, std::string_view what, std::string_view name) {
+  std::vector<std::string_view> known;
+  for (const Row& row : rows) {
+    if (row.name == name) return &row;
+    known.push_back(row.name);
+  }
+  return unknown_word(what, name, known);
+}
+
 }  // namespace faultline

@@ -54,6 +54,13 @@ class Value {
   static Value keyword(std::string_view name);  // without the colon; a namespace stays: "ns/name"
   static Value list(std::vector<Value> items);
   static Value list(std::initializer_list<Value> items) { return list(std::vector<Value>(items)); }
+  // What `value_of` returns for each of the items, in their order.
+  static Value list(auto&& items, const auto& value_of) {
+    std::vector<Value> values;
+    if constexpr (requires { items.size(); }) values.reserve(items.size());
+    for (const auto& item : items) values.emplace_back(value_of(item));
+    return list(std::move(values));
+  }
   // Sorts; of equal keys the last one wins.
   static Value map(std::vector<Entry> entries);
   static Value tagged(std::string_view tag, Value value);

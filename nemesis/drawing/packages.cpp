@@ -458,13 +458,6 @@ bool is_built_in_action(std::string_view name) {
          });
 }
 
-Result<const Package*> find_package(std::string_view name) {
-  std::vector<std::string_view> known;
-  for (const Package& package : all_packages) {
-    if (package.name == name) return &package;
-    known.push_back(package.name);
-  }
-  return unknown_word("nemesis package", name, known);
-}
+Result<const Package*> find_package(std::string_view name) { return row_named(all_packages, "nemesis package", name); }
 
 }  // namespace faultline

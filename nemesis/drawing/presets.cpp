@@ -194,13 +194,6 @@ Result<Mix> mix_from_value(const Value& value) {
 
 std::span<const Preset> presets() { return all_presets; }
 
-Result<const Preset*> find_preset(std::string_view name) {
-  std::vector<std::string_view> known;
-  for (const Preset& preset : all_presets) {
-    if (preset.name == name) return &preset;
-    known.push_back(preset.name);
-  }
-  return unknown_word("preset", name, known);
-}
+Result<const Preset*> find_preset(std::string_view name) { return row_named(all_presets, "preset", name); }
 
 }  // namespace faultline

@@ -49,13 +49,6 @@ class Carried {
   std::vector<std::uint32_t> position_;
 };
 
-Value value_list(const auto& items, const auto& value_of) {
-  std::vector<Value> values;
-  values.reserve(items.size());
-  for (const auto& item : items) values.emplace_back(value_of(item));
-  return Value::list(std::move(values));
-}
-
 std::string short_name(std::string_view name) { return outside(name, 40); }
 std::string key_name(const Value& key) { return key.is_null() ? "" : show_key(key, 80); }
 
@@ -93,8 +86,8 @@ Value header_transaction_keys(const ReportInput& input, const Carried& carried) 
       if (positions.empty() || positions.back() != *position) positions.push_back(*position);
     }
   }
-  return value_list(by_key, [](const auto& entry) {
-    return Value::list({show_key(entry.first, 80), value_list(entry.second, std::identity())});
+  return Value::list(by_key, [](const auto& entry) {
+    return Value::list({show_key(entry.first, 80), Value::list(entry.second, std::identity())});
   });
 }
 
@@ -107,7 +100,7 @@ Value header_faults(const History& history, const PageClock& clock) {
                                  {"kind", harmless(band.kind_name)},
                                  {"from", clock.tick(history, band.from)},
                                  {"to", ends ? Value(clock.tick(history, band.to)) : Value()},
-                                 {"nodes", value_list(band.affected, short_name)}}));
+                                 {"nodes", Value::list(band.affected, short_name)}}));
   }
   return Value::list(std::move(faults));
 }
@@ -117,7 +110,7 @@ Value header_verdicts(const ReportInput& input) {
   std::unordered_map<Value, std::size_t> ids;
   const auto keys = input.history->keys();
   for (std::size_t id = 0; id < keys.size(); ++id) ids.emplace(keys[id], id);
-  return value_list(input.verdict->by_key | std::views::take(max_verdicts), [&](const KeyVerdict& key) {
+  return Value::list(input.verdict->by_key | std::views::take(max_verdicts), [&](const KeyVerdict& key) {
     const bool is_one_key = ids.contains(key.key) || !key.key.is_list();
     std::vector<Value> key_ids;
     for (const Value& one : is_one_key ? std::span(&key.key, 1) : key.key.as_list()) {
@@ -161,8 +154,8 @@ Value header_anomalies(const ReportInput& input, const Carried& carried) {
     const bool leads = &finding == leading_node_finding(input);
     anomalies.insert(leads ? anomalies.begin() : anomalies.end(), &of_program.emplace_back(as_anomaly(finding)));
   }
-  return value_list(anomalies | std::views::take(max_anomalies),
-                    [&](const Anomaly* anomaly) { return header_anomaly(*anomaly, carried); });
+  return Value::list(anomalies | std::views::take(max_anomalies),
+                     [&](const Anomaly* anomaly) { return header_anomaly(*anomaly, carried); });
 }
 
 std::int64_t tick_of(const Moment& moment, const History& history, const PageClock& clock) {
@@ -171,7 +164,7 @@ std::int64_t tick_of(const Moment& moment, const History& history, const PageClo
 
 Value header_offsets(const History& history, const PageClock& clock) {
   if (!clock.timed()) return Value::list({});
-  return value_list(clock_offsets(history), [&](const ClockOffset& offset) {
+  return Value::list(clock_offsets(history), [&](const ClockOffset& offset) {
     const std::string name = short_name(offset.node) + (offset.wall ? "" : " mono");
     return Value::list({name, clock.tick(offset.time.time_since_epoch()), json_seconds(offset.seconds)});
   });
@@ -209,14 +202,14 @@ Value header_logs(const ReportInput& input, const PageClock& clock) {
   const auto of_line = [&](const LogLine& line) {
     return Value::list({clock.tick(line.since), outside(as_read(line.text), log_line_limit)});
   };
-  return value_list(input.run->logs, [&](const NodeLog& log) {
+  return Value::list(input.run->logs, [&](const NodeLog& log) {
     const auto shown =
         std::span(log.lines).subspan(first_line_shown(log.lines, centre), std::min(log.lines.size(), max_log_lines));
     return Value::map({{"node", short_name(log.node)},
                        {"file", outside(log.file)},
                        {"left_out", log.lines.size() - shown.size()},
                        {"bytes_left_out", log.bytes_left_out},
-                       {"lines", value_list(shown, of_line)}});
+                       {"lines", Value::list(shown, of_line)}});
   });
 }
 
@@ -260,20 +253,20 @@ std::string page_header_json(const ReportInput& input, const PageClock& clock, c
                              {"stride", header.stride},
                              {"lanes", header.lane_count},
                              {"lines", header.lines},
-                             {"observers", value_list(history.functions(), only_observes)},
-                             {"functions", value_list(history.functions(), short_name)},
-                             {"keys", value_list(history.keys(), key_name)},
-                             {"nodes", value_list(header.nodes, std::identity())},
-                             {"errors", value_list(header.errors, std::identity())},
-                             {"values", value_list(header.values, std::identity())},
+                             {"observers", Value::list(history.functions(), only_observes)},
+                             {"functions", Value::list(history.functions(), short_name)},
+                             {"keys", Value::list(history.keys(), key_name)},
+                             {"nodes", Value::list(header.nodes, std::identity())},
+                             {"errors", Value::list(header.errors, std::identity())},
+                             {"values", Value::list(header.values, std::identity())},
                              {"columns", columns},
                              {"clients", header_clients(history, carried)},
                              {"transaction_keys", header_transaction_keys(input, carried)},
                              {"faults", header_faults(history, clock)},
                              {"verdicts", header_verdicts(input)},
                              {"anomalies", header_anomalies(input, carried)},
-                             {"terms", value_list(terms.overall, of_term)},
-                             {"node_terms", value_list(terms.by_node, of_node_term)},
+                             {"terms", Value::list(terms.overall, of_term)},
+                             {"node_terms", Value::list(terms.by_node, of_node_term)},
                              {"offsets", header_offsets(history, clock)},
                              {"logs", header_logs(input, clock)}}));
 }

@@ -2,10 +2,11 @@
 #include <faultline/report.hpp>
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <cmath>
 #include <optional>
+
+#include "history/base/parse_number.hpp"
 
 namespace faultline {
 
@@ -20,9 +21,8 @@ class Cursor {
   // Exactly so many digits.
   std::optional<std::int64_t> digits(std::size_t count) {
     if (text_.size() < count) return std::nullopt;
-    std::int64_t n = 0;
-    const auto [end, error] = std::from_chars(text_.data(), text_.data() + count, n);
-    if (error != std::errc{} || end != text_.data() + count || n < 0) return std::nullopt;
+    const auto n = parse_number<std::int64_t>(text_.substr(0, count));
+    if (!n || *n < 0) return std::nullopt;
     text_.remove_prefix(count);
     return n;
   }
@@ -82,11 +82,8 @@ std::optional<std::int64_t> time_of_day(std::string_view text, Duration zone) {
 std::optional<std::int64_t> nanoseconds_after(std::string_view line, std::string_view field) {
   const std::size_t found = line.substr(0, 400).find(field);
   if (found == std::string_view::npos) return std::nullopt;
-  const std::string_view digits = line.substr(found + field.size());
-  std::int64_t n = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), n);
-  if (error != std::errc{} || n < 0) return std::nullopt;
-  return n;
+  const auto n = leading_number<std::int64_t>(line.substr(found + field.size()));
+  return n >= 0 ? n : std::nullopt;
 }
 
 std::optional<std::int64_t> time_of_line(std::string_view line, Duration zone) {

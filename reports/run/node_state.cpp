@@ -1,11 +1,11 @@
 #include "node_state.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 #include <map>
 #include <optional>
 
+#include "history/base/parse_number.hpp"
 #include "history/notes/faults/leaders.hpp"
 #include "words.hpp"
 
@@ -25,11 +25,8 @@ struct Sighting {
 std::optional<std::int64_t> number_after(std::string_view text, std::string_view words) {
   const std::size_t found = text.find(words);
   if (found == std::string_view::npos) return std::nullopt;
-  text.remove_prefix(found + words.size());
-  std::int64_t n = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
-  if (error != std::errc{} || end == text.data() || n < 0) return std::nullopt;
-  return n;
+  const auto n = leading_number<std::int64_t>(text.substr(found + words.size()));
+  return n >= 0 ? n : std::nullopt;
 }
 
 bool is_role(std::string_view word) {

@@ -54,9 +54,7 @@ Value parse_verdict(std::string_view json) {
   if (!parsed || !parsed.value().is_map()) return {};
   Value verdict = with_entry(parsed.value(), "findings", findings_of(parsed.value()));
   for (const auto& [list, upgraded] : {std::pair("tested", &upgraded_goal), {"properties", &upgraded_property}}) {
-    std::vector<Value> items;
-    for (const Value& item : items_in(verdict.get(list))) items.push_back(upgraded(item));
-    verdict = with_entry(verdict, list, Value::list(std::move(items)));
+    verdict = with_entry(verdict, list, Value::list(items_in(verdict.get(list)), upgraded));
   }
   return verdict;
 }

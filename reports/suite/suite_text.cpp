@@ -21,12 +21,6 @@
 namespace faultline::reports {
 namespace {
 
-Value list_of_each(const auto& items, const auto& value_of) {
-  std::vector<Value> values;
-  for (const auto& item : items) values.push_back(value_of(item));
-  return Value::list(std::move(values));
-}
-
 Value problem_value(const SuiteReport& report, const SuiteProblem& problem) {
   const std::vector<std::string> blocked = report.tests_blocked_by(problem);
   return Value::map({{"id", problem.id},
@@ -54,7 +48,7 @@ Value variant_value(const SuiteVariant& variant) {
 Value test_value(const SuiteReport& report, const SuiteTest& test) {
   std::vector<Value::Entry> fields{{"name", test.name},       {"topic", test.topic},
                                    {"title", test.title},     {"state", words_of(test.state()).id},
-                                   {"seconds", test.seconds}, {"variants", list_of_each(test.variants, variant_value)}};
+                                   {"seconds", test.seconds}, {"variants", Value::list(test.variants, variant_value)}};
   if (const SuiteProblem* problem = report.problem_of(test))
     fields.emplace_back("failure", problem_value(report, *problem));
   if (test.state() == SuiteState::blocked) fields.emplace_back("blocked_by", test.leading_variant().blocked_by);
@@ -147,7 +141,7 @@ std::string render_suite_json(const SuiteReport& report) {
                          {"missing_shards", static_cast<std::int64_t>(report.missing_shards)},
                          {"warnings", Value::list({report.warnings.begin(), report.warnings.end()})},
                          {"left_out", report.left_out()},
-                         {"missing_faults", list_of_each(report.missing_faults, missing_fault_value)},
+                         {"missing_faults", Value::list(report.missing_faults, missing_fault_value)},
                          {"marks", report.marks},
                          {"comparison", report.comparison ? comparison_value(*report.comparison) : Value()},
                          {"directory", report.directory},
@@ -155,11 +149,11 @@ std::string render_suite_json(const SuiteReport& report) {
                          {"seconds", report.seconds},
                          {"notes", Value::list({report.notes.begin(), report.notes.end()})},
                          {"raft_situations", raft_situations_value(report.raft_situations)},
-                         {"problems", list_of_each(report.problems, std::bind_front(problem_value, std::cref(report)))},
-                         {"failures", list_of_each(report.failures, suite_failure_value)},
+                         {"problems", Value::list(report.problems, std::bind_front(problem_value, std::cref(report)))},
+                         {"failures", Value::list(report.failures, suite_failure_value)},
                          {"postponed", postponed_value(report)},
-                         {"tests", list_of_each(report.tests, std::bind_front(test_value, std::cref(report)))},
-                         {"findings", list_of_each(report.findings, suite_finding_value)}})) +
+                         {"tests", Value::list(report.tests, std::bind_front(test_value, std::cref(report)))},
+                         {"findings", Value::list(report.findings, suite_finding_value)}})) +
          "\n";
 }
 

@@ -13,6 +13,7 @@ import sys
 CHILDREN = ('adapters/platform/child.hpp', 'adapters/platform/process_group.hpp')
 LIVE = ('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/live/http')
 RAFT = tuple(f'adapters/raft/{part}' for part in ('core', 'kv', 'storage', 'host', 'gateway'))
+PROCFS = 'adapters/live/procfs/procfs.hpp'
 SECRETS = ('adapters/live/secrets/secret_search.hpp', 'adapters/live/secrets/secret_variables.hpp')
 F = 'adapters/features/'
 
@@ -42,9 +43,9 @@ ROOMS = {
     'workloads': (('history', 'checker'), True),
     'nemesis': (('history', 'workloads'), True),
     'reports': (('history', 'checker'), True),
-    'adapters/live/clock': (('history/base',), False),
+    'adapters/live/clock': (('history/base', PROCFS), False),
     'adapters/live/disk': (('history/base', 'nemesis/action.hpp', 'nemesis/node_view.hpp',
-                            'nemesis/power_loss.hpp'), False),
+                            'nemesis/power_loss.hpp', PROCFS), False),
     'adapters/live': (('history', 'workloads', 'nemesis', 'adapters/live/clock', 'adapters/live/disk', *CHILDREN), False),
     'adapters/live/http': (('history', 'adapters/live'), False),
     'adapters/description': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/platform'), False),

@@ -1,11 +1,11 @@
 #include "logs.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 
 #include <faultline/system_event.hpp>
 
+#include "history/base/parse_number.hpp"
 #include "live_keys.hpp"
 
 namespace faultline {
@@ -222,11 +222,6 @@ Generator poll_logs_on_each_worker(const History& history) {
   return each_worker(sequence(std::move(drains)));
 }
 
-bool is_unrecorded_log(const Value& key) {
-  const std::string_view name = key.as_text();
-  std::int64_t number = 0;
-  std::from_chars(name.data(), name.data() + name.size(), number);
-  return number >= first_probe_number;
-}
+bool is_unrecorded_log(const Value& key) { return leading_number<std::int64_t>(key.as_text()) >= first_probe_number; }
 
 }  // namespace faultline

@@ -5,10 +5,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <charconv>
 #include <map>
 #include <variant>
 
+#include "history/base/parse_number.hpp"
 #include "history/base/unknown_word.hpp"
 
 namespace faultline {
@@ -99,25 +99,15 @@ std::vector<std::string_view> words_in(std::string_view text) {
   return words;
 }
 
-template <class Row>
-Result<const Row*> row_named(std::span<const Row> rows, std::string_view what, std::string_view name) {
-  std::vector<std::string_view> names;
-  for (const Row& row : rows) {
-    if (row.name == name) return &row;
-    names.push_back(row.name);
-  }
-  return unknown_word(what, name, names);
-}
-
 // Each returns what it expected, or nothing if the text is such a value.
 std::string read_setting(bool& value, const Setting&, std::string_view text) {
   value = text == "on";
   return value || text == "off" ? "" : "on or off";
 }
 std::string read_setting(std::uint64_t& value, const Setting& row, std::string_view text) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  const bool fits = error == std::errc() && end == text.data() + text.size() && value >= row.least && value <= row.most;
-  return fits ? "" : fmt::format("a whole number from {} to {}", row.least, row.most);
+  value = parse_number<std::uint64_t>(text).value_or(0);  // No setting may be 0.
+  return value >= row.least && value <= row.most ? ""
+                                                 : fmt::format("a whole number from {} to {}", row.least, row.most);
 }
 std::string read_setting(Duration& value, const Setting& row, std::string_view text) {
   using std::chrono::milliseconds;
@@ -141,7 +131,7 @@ std::string pin_of(const MvccSettings& settings, const Setting& row) {
 
 Result<const Setting*> apply_pin(MvccSettings& settings, std::string_view pin) {
   const std::size_t equals = std::min(pin.find('='), pin.size());
-  const auto row = row_named<Setting>(all_settings, "mvcc setting", pin.substr(0, equals));
+  const auto row = row_named(all_settings, "mvcc setting", pin.substr(0, equals));
   if (!row) return row;
   const std::string_view text = pin.substr(std::min(equals + 1, pin.size()));
   const std::string expected =
@@ -171,7 +161,7 @@ Result<std::vector<Constraint>> constraints_of(const MvccChoices& choices) {
   }
   if (!choices.is_etcd) constraints.push_back({"keys-only=off range-streams=off", "needs etcd", "add --target etcd"});
   for (const std::string& name : choices.avoided) {
-    const auto finding = row_named<AvoidableFinding>(avoidable, "finding", name);
+    const auto finding = row_named(avoidable, "finding", name);
     if (!finding) return finding.error();
     constraints.push_back({finding.value()->pins, "contradicts --avoid " + name, "remove one of them"});
   }

@@ -8,6 +8,7 @@
 #include <faultline/text.hpp>
 
 #include "adapters/live/local/spawn.hpp"
+#include "history/base/parse_number.hpp"
 
 namespace faultline::etcd {
 
@@ -25,8 +26,7 @@ std::map<std::string, std::string> describe_versions(const std::set<std::string>
   std::map<std::string, std::string> entries;
   entries["etcd"] = versions.empty() ? "unknown" : fmt::format("{}", fmt::join(versions, ", "));
   for (const std::string& version : versions) {
-    int major = 0;
-    std::from_chars(version.data(), version.data() + version.size(), major);
+    const int major = leading_number<int>(version).value_or(0);
     if (major <= 3 && Release::parse(version).minor <= newest_tested.minor) continue;
     entries["note on the release"] = fmt::format(
         "etcd {} is newer than {}, the last release that faultline knows; its settings and guarantees may differ",

@@ -2,23 +2,16 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include <faultline/live/containers.hpp>
 #include <faultline/text.hpp>
 
 #include "compose_config.hpp"
+#include "history/base/parse_number.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::live::containers {
 namespace {
-
-// The number that the text starts with, else `otherwise`.
-template <class Number>
-Number leading_number(std::string_view text, Number otherwise) {
-  std::from_chars(text.data(), text.data() + text.size(), otherwise);
-  return otherwise;
-}
 
 // Nodes may run different versions of one image, or be built with different arguments.
 std::string origin_of(const Json& config) {
@@ -65,13 +58,13 @@ bool seems_to_run_once(const std::string& name, const Json& services) {
 Service service_of(const std::string& name, const Json& services) {
   const Json& config = services[name];
   Service service{.name = name, .image = origin_of(config)};
-  service.replicas = leading_number(scalar_text(field(field(config, "deploy"), "replicas")),
-                                    leading_number(scalar_text(field(config, "scale")), std::size_t(1)));
+  service.replicas = leading_number<std::size_t>(scalar_text(field(field(config, "deploy"), "replicas")))
+                         .value_or(leading_number<std::size_t>(scalar_text(field(config, "scale"))).value_or(1));
   for (const char* list : {"ports", "expose"}) {
     for (const Json& entry : field(config, list)) {
       // "127.0.0.1:8080:80/tcp", or {target: 80, protocol: tcp}
       const std::string text = scalar_text(entry.is_object() ? field(entry, "target") : entry);
-      const auto port = leading_number(text.substr(text.rfind(':') + 1), std::uint16_t(0));
+      const auto port = leading_number<std::uint16_t>(text.substr(text.rfind(':') + 1)).value_or(0);
       const bool is_udp = text.ends_with("/udp") || field(entry, "protocol") == "udp";
       if (port != 0 && !is_udp && std::ranges::count(service.ports, port) == 0) service.ports.push_back(port);
     }

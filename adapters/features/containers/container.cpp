@@ -9,7 +9,7 @@
 
 #include "adapters/live/leftovers/signals.hpp"
 #include "adapters/live/local/pidfd.hpp"
-#include "adapters/live/local/procfs.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 #include "history/base/descriptor.hpp"
 
 namespace faultline::live::containers {

@@ -7,7 +7,7 @@
 #include <sstream>
 
 #include "adapters/live/local/pidfd.hpp"
-#include "adapters/live/local/procfs.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 #include "container.hpp"
 
 namespace faultline::live::containers {

@@ -13,8 +13,8 @@
 #include <faultline/formats.hpp>
 #include <faultline/text.hpp>
 
-#include "adapters/live/local/procfs.hpp"
 #include "adapters/live/local/spawn.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 #include "adapters/platform/child.hpp"
 #include "adapters/platform/system.hpp"
 #include "kernel.hpp"

@@ -1,7 +1,7 @@
 // The digests that a deterministic run records.
 #pragma once
 
-#include "adapters/live/local/procfs.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 #include "history/base/sha256.hpp"
 
 namespace faultline::deterministic {

@@ -15,7 +15,7 @@
 #include <fmt/format.h>
 #include <faultline/formats.hpp>
 
-#include "adapters/live/local/procfs.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 #include "guest.hpp"
 #include "history/base/descriptor.hpp"
 #include "layout.hpp"

@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 
+#include "history/base/parse_number.hpp"
 #include "workloads/maelstrom/logs.hpp"
 #include "workloads/service/requests.hpp"
 
@@ -18,8 +18,7 @@ namespace {
 std::int64_t key_number(const Value& key) {
   constexpr std::int64_t range = 100'000'000;
   const std::string_view name = key.as_text(), digits = name.substr(name.find_first_of("0123456789"));
-  std::int64_t number = 0;
-  std::from_chars(digits.data(), digits.data() + digits.size(), number);
+  const std::int64_t number = leading_number<std::int64_t>(digits).value_or(0);
   if (name.starts_with("probe")) return 2 * range + number;
   return digits.size() > 1 && digits.front() == '0' ? range + number : number;
 }

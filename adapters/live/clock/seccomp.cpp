@@ -10,9 +10,10 @@
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
-#include <cstdlib>
-#include <fstream>
 #include <string>
+
+#include "adapters/live/procfs/procfs.hpp"
+#include "history/base/parse_number.hpp"
 
 namespace faultline::live::clock {
 namespace {
@@ -21,14 +22,8 @@ std::atomic<int> trusted_filters_of_nodes = 0;
 
 // Kernels before 5.9 say only whether there is any.
 int filters_of(pid_t tid) {
-  int filters = 0;
-  std::ifstream status("/proc/" + std::to_string(tid) + "/status");
-  for (std::string line; std::getline(status, line);) {
-    if (!line.starts_with("Seccomp")) continue;
-    const auto number = static_cast<int>(std::strtol(line.c_str() + line.find(':') + 1, nullptr, 10));
-    filters = std::max(filters, line.starts_with("Seccomp_filters:") ? number : std::min(number, 1));
-  }
-  return filters;
+  const auto number = [tid](const char* name) { return parse_number<int>(status_field(tid, name)).value_or(0); };
+  return std::max(number("Seccomp_filters"), std::min(number("Seccomp"), 1));
 }
 
 bool can_suspend_filters() {

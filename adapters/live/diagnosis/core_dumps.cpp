@@ -7,7 +7,7 @@
 #include <cstring>
 #include <fstream>
 
-#include "local/procfs.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 #include "unwinder.hpp"
 
 namespace faultline::live {

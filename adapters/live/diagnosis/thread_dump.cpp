@@ -10,8 +10,8 @@
 
 #include <faultline/live/traffic.hpp>
 
+#include "adapters/live/procfs/procfs.hpp"
 #include "leftovers/signals.hpp"
-#include "local/procfs.hpp"
 #include "supervision/log_scanner.hpp"
 #include "unwinder.hpp"
 #include "virtual_threads.hpp"

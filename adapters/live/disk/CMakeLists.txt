@@ -1,1 +1,1 @@
-faultline_room(disk LIGHT SOURCES_FROM . durability DEPENDS nemesis PRIVATE Threads::Threads)
+faultline_room(disk LIGHT SOURCES_FROM . durability DEPENDS nemesis procfs PRIVATE Threads::Threads)

@@ -8,8 +8,10 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <charconv>
 #include <string_view>
+
+#include "adapters/live/procfs/procfs.hpp"
+#include "history/base/parse_number.hpp"
 
 namespace faultline::live::disk {
 namespace {
@@ -18,34 +20,17 @@ constexpr auto remembered = std::chrono::seconds(1);
 constexpr std::size_t most_processes = 64;
 constexpr std::size_t most_threads = 4096;
 
-std::string status_of(pid_t thread) {
-  const Descriptor file(::open(("/proc/" + std::to_string(thread) + "/status").c_str(), O_RDONLY | O_CLOEXEC));
-  std::array<char, 4096> text{};
-  const ssize_t n = file ? ::read(file.get(), text.data(), text.size()) : -1;
-  return n > 0 ? std::string(text.data(), static_cast<std::size_t>(n)) : std::string();
-}
-
-std::optional<long> field(const std::string& status, std::string_view name, int base) {
-  const std::size_t at = status.find("\n" + std::string(name) + ":");
-  if (at == std::string::npos) return std::nullopt;
-  const std::size_t digit = status.find_first_of("0123456789", at);
-  if (digit == std::string::npos) return std::nullopt;
-  long number = 0;
-  std::from_chars(status.data() + digit, status.data() + status.size(), number, base);
-  return number;
-}
-
 }  // namespace
 
 pid_t Callers::process_of(pid_t thread) {
   const auto now = std::chrono::steady_clock::now();
   if (const auto known = threads_.find(thread); known != threads_.end() && now - known->second.seen < remembered)
     return known->second.process;
-  const auto process = field(status_of(thread), "Tgid", 10);
+  const auto process = parse_number<pid_t>(status_field(thread, "Tgid"));
   if (!process) return 0;
   if (threads_.size() >= most_threads) threads_.clear();
-  threads_[thread] = {static_cast<pid_t>(*process), now};
-  return static_cast<pid_t>(*process);
+  threads_[thread] = {*process, now};
+  return *process;
 }
 
 Descriptor Callers::descriptor(pid_t thread, int number) {

@@ -6,10 +6,10 @@
 
 #include <faultline/live/leftovers.hpp>
 
+#include "adapters/live/procfs/procfs.hpp"
 #include "adapters/platform/process_group.hpp"
 #include "history/base/descriptor.hpp"
 #include "local/pidfd.hpp"
-#include "local/procfs.hpp"
 
 namespace faultline::live {
 namespace {

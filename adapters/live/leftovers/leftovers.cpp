@@ -14,9 +14,9 @@
 #include <fstream>
 #include <thread>
 
+#include "adapters/live/procfs/procfs.hpp"
 #include "history/base/descriptor.hpp"
 #include "leftovers_format.hpp"
-#include "local/procfs.hpp"
 
 namespace faultline::live {
 namespace {

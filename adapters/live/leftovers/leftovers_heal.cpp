@@ -11,18 +11,18 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <chrono>
 #include <map>
 #include <optional>
 #include <thread>
 
+#include "adapters/live/procfs/procfs.hpp"
 #include "end_processes.hpp"
 #include "history/base/descriptor.hpp"
+#include "history/base/parse_number.hpp"
 #include "history/base/read_bytes.hpp"
 #include "leftovers_format.hpp"
 #include "local/pidfd.hpp"
-#include "local/procfs.hpp"
 #include "local/spawn.hpp"
 #include "mounts.hpp"
 #include "namespaces.hpp"
@@ -101,18 +101,16 @@ struct Claims {
   std::vector<fs::path> mounts;
 };
 
-template <class Number>
-Number to_number(const std::string& text) {
-  Number number{};
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
+// From three fields, beginning at `first`.
+ProcessIdentity process_in(const std::vector<std::string>& fields, std::size_t first) {
+  return {leading_number<pid_t>(fields[first]).value_or(0),
+          leading_number<std::uint64_t>(fields[first + 1]).value_or(0), fields[first + 2]};
 }
 
 void add_claim(Claims& claims, const std::vector<std::string>& fields) {
   const std::string& kind = fields[2];
   if ((kind == "process" || kind == "pause") && fields.size() == 7) {
-    (kind == "pause" ? claims.paused : claims.processes)
-        .push_back({{to_number<pid_t>(fields[3]), to_number<std::uint64_t>(fields[4]), fields[5]}, fields[6]});
+    (kind == "pause" ? claims.paused : claims.processes).push_back({process_in(fields, 3), fields[6]});
   } else if (kind == "clock" && fields.size() == 5) {
     if (auto undo = ClockUndo::parse(fields[3]); undo.ok())
       claims.clocks.push_back({std::move(undo).value(), fields[4]});
@@ -148,7 +146,7 @@ std::optional<Claims> read_claims(const fs::path& file) {
     if (first) {
       if (fields.size() != 5 || fields[0] != journal_header) return std::nullopt;
       claims.run_id = fields[1];
-      claims.harness = {to_number<pid_t>(fields[2]), to_number<std::uint64_t>(fields[3]), fields[4]};
+      claims.harness = process_in(fields, 2);
     } else if (fields[0] == "intent" && fields.size() > 3) {
       open[fields[1]] = std::move(fields);
     } else if (fields[0] == "healed" && fields.size() == 2) {

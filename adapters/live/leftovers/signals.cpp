@@ -2,9 +2,9 @@
 
 #include <signal.h>
 
+#include "adapters/live/procfs/procfs.hpp"
 #include "history/base/descriptor.hpp"
 #include "local/pidfd.hpp"
-#include "local/procfs.hpp"
 
 namespace faultline::live {
 namespace {

@@ -10,8 +10,8 @@
 #include <fstream>
 #include <sstream>
 
+#include "adapters/live/procfs/procfs.hpp"
 #include "history/base/descriptor.hpp"
-#include "procfs.hpp"
 
 namespace faultline::live {
 namespace {

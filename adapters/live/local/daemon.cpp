@@ -14,12 +14,12 @@
 
 #include <faultline/text.hpp>
 
+#include "adapters/live/procfs/procfs.hpp"
 #include "adapters/live/secrets/secret_variables.hpp"
 #include "adapters/platform/process_group.hpp"
 #include "history/base/descriptor.hpp"
 #include "leftovers/signals.hpp"
 #include "ports.hpp"
-#include "procfs.hpp"
 #include "repeating.hpp"
 #include "secrets/secrets.hpp"
 #include "spawn.hpp"

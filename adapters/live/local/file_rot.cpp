@@ -11,8 +11,8 @@
 
 #include <faultline/live/disk.hpp>
 
+#include "adapters/live/procfs/procfs.hpp"
 #include "history/base/descriptor.hpp"
-#include "procfs.hpp"
 
 namespace faultline::live {
 namespace {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "procfs.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 
 namespace faultline::live {
 

@@ -6,8 +6,8 @@
 
 #include <faultline/text.hpp>
 
+#include "adapters/live/procfs/procfs.hpp"
 #include "ports.hpp"
-#include "procfs.hpp"
 
 namespace faultline::live {
 namespace {

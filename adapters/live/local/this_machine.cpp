@@ -1,12 +1,12 @@
 #include "this_machine.hpp"
 
 #include "adapters/live/clock/seccomp.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 #include "cpu_pressure.hpp"
 #include "gate/gate.hpp"
 #include "leftovers/mounts.hpp"
 #include "node_clock.hpp"
 #include "node_disk.hpp"
-#include "procfs.hpp"
 #include "spawn.hpp"
 #include "volume.hpp"
 

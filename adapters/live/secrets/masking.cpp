@@ -106,9 +106,7 @@ Value ReplyMasker::masked_result(const Value& result) const {
   constexpr std::string_view word_letters = "abcdefghijklmnopqrstuvwxyz-_";
   if (result.is_string()) return in_results_.masked(std::string(result.as_text()));
   if (result.is_list()) {
-    std::vector<Value> items;
-    for (const Value& item : result.as_list()) items.push_back(masked_result(item));
-    return Value::list(std::move(items));
+    return Value::list(result.as_list(), [this](const Value& item) { return masked_result(item); });
   }
   if (!result.is_map()) return result;
   std::vector<Value::Entry> entries;

@@ -7,10 +7,10 @@
 
 #include <faultline/text.hpp>
 
+#include "adapters/live/procfs/procfs.hpp"
 #include "diagnosis/dead_thread.hpp"
 #include "diagnosis/repeated_line.hpp"
 #include "diagnosis/thread_dump.hpp"
-#include "local/procfs.hpp"
 #include "secrets/secret_search.hpp"
 #include "supervisor.hpp"
 

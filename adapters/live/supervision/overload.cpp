@@ -3,22 +3,20 @@
 #include <algorithm>
 #include <sstream>
 
-#include "local/procfs.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 
 namespace faultline::live {
 namespace {
 
 // Empty where the kernel keeps no statistics.
 std::map<std::string, ThreadTimes> thread_times_of(pid_t daemon) {
-  namespace fs = std::filesystem;
   std::map<std::string, ThreadTimes> threads;
   for (const pid_t process : family_of(daemon)) {
-    std::error_code error;
-    for (fs::directory_iterator at("/proc/" + std::to_string(process) + "/task", error), end; !error && at != end;
-         at.increment(error)) {
-      std::istringstream fields(read_proc(at->path() / "schedstat"));
+    for (const pid_t thread : threads_of(process)) {
+      const std::string folder = proc_path(process, "task/" + std::to_string(thread));
+      std::istringstream fields(read_proc(folder + "/schedstat"));
       Duration::rep running = 0, waiting = 0;
-      if (fields >> running >> waiting) threads[at->path()] = {Duration(running), Duration(waiting)};
+      if (fields >> running >> waiting) threads[folder] = {Duration(running), Duration(waiting)};
     }
   }
   return threads;

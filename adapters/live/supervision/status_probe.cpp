@@ -3,9 +3,9 @@
 #include <boost/regex.hpp>
 
 #include <algorithm>
-#include <charconv>
 
 #include "history/base/lower_case.hpp"
+#include "history/base/parse_number.hpp"
 
 namespace faultline::live {
 
@@ -23,12 +23,7 @@ StatusInLog status_by_pattern(const std::string& pattern, std::string leader_rol
     } catch (const std::runtime_error&) {
       return std::nullopt;  // it backtracks too much on this line
     }
-    const auto number = [&found](const char* name) -> std::optional<std::int64_t> {
-      const auto& group = found[name];
-      std::int64_t value = 0;
-      if (!group.matched || std::from_chars(group.first, group.second, value).ec != std::errc()) return std::nullopt;
-      return value;
-    };
+    const auto number = [&found](const char* name) { return leading_number<std::int64_t>(found[name].str()); };
     return NodeStatus{
         .role = normal_role(found["role"].str(), leader_role), .term = number("term"), .commit = number("commit")};
   };

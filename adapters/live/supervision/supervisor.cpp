@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "adapters/live/procfs/procfs.hpp"
 #include "gate/gate.hpp"
-#include "local/procfs.hpp"
 #include "repeating.hpp"
 
 namespace faultline::live {

@@ -3,10 +3,10 @@
 #include <faultline/formats.hpp>
 
 #include <algorithm>
-#include <charconv>
 #include <fstream>
 
 #include "adapters/live/message_log.hpp"
+#include "history/base/parse_number.hpp"
 #include "history/notes/stored_fields.hpp"
 #include "record/node_logs.hpp"
 
@@ -19,8 +19,7 @@ using DrawnMessage = FindingAccount::Message;
 std::optional<Instant> time_in_line(std::string_view line, std::string_view field, const RunClock& clock) {
   const std::size_t at = line.find(field);
   if (at == std::string_view::npos) return std::nullopt;
-  std::int64_t wall = 0;
-  std::from_chars(line.data() + at + field.size(), line.data() + line.size(), wall);
+  const std::int64_t wall = leading_number<std::int64_t>(line.substr(at + field.size())).value_or(0);
   if (wall <= 0 || clock.began < 0) return std::nullopt;
   return Instant(Duration(wall - clock.began));
 }

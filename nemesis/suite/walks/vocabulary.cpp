@@ -206,12 +206,9 @@ Needs needs_of(const StepKind& kind, int number) {
 Result<WalkStep> parse_step(std::string_view text) {
   const std::vector<std::string> words = split(text, ':');
   const std::string name = words.empty() ? "" : words.front();
-  WalkStep step{std::ranges::find(all_step_kinds, name, &StepKind::name)};
-  if (step.kind == all_step_kinds.end()) {
-    std::vector<std::string_view> names;
-    std::ranges::transform(all_step_kinds, std::back_inserter(names), &StepKind::name);
-    return unknown_word("step of a walk", name, names);
-  }
+  const auto kind = row_named(all_step_kinds, "step of a walk", name);
+  if (!kind) return kind.error();
+  WalkStep step{kind.value()};
   if (words.size() != split(step.kind->form(), ':').size())
     return Error::bad_input(fmt::format("the step {} has the wrong arguments", in_quotes(text)),
                             "write " + step.kind->form());

@@ -12,7 +12,7 @@
 #include <faultline/live/local_cluster.hpp>
 #include <faultline/workload.hpp>
 
-#include "adapters/live/local/procfs.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 #include "workloads/run.hpp"
 
 namespace faultline::etcd {

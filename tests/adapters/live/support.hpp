@@ -21,7 +21,7 @@
 
 #include <faultline/live/local_cluster.hpp>
 
-#include "adapters/live/local/procfs.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 #include "history/base/descriptor.hpp"
 #include "tests/support/paths.hpp"
 #include "tests/support/requirements.hpp"

@@ -12,7 +12,7 @@
 
 #include "adapters/live/local/pidfd.hpp"
 #include "adapters/live/local/ports.hpp"
-#include "adapters/live/local/procfs.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 #include "adapters/live/repeating.hpp"
 #include "history/base/descriptor.hpp"
 #include "service/sockets.hpp"

@@ -15,12 +15,12 @@
 // journal, packet filter, clocks), compiled for it alone, because nodes have none of our libraries.
 #include <fmt/format.h>
 
-#include <charconv>
 #include <cstdio>
 #include <map>
 #include <string>
 #include <string_view>
 
+#include "history/base/parse_number.hpp"
 #include "history/base/read_bytes.hpp"
 #include "history/base/sha256.hpp"
 #include "relay.hpp"
@@ -61,9 +61,7 @@ int run_relay(const Options& options, const fs::path& folder, bool is_sidecar) {
     return found == options.end() ? std::string() : found->second;
   };
   if (is_sidecar || of("start") == "yes") {
-    long limit = 0;
-    const std::string text = of("time-to-live-ms");
-    std::from_chars(text.data(), text.data() + text.size(), limit);
+    const long limit = leading_number<long>(of("time-to-live-ms")).value_or(0);
     if (limit <= 0) return fail(Error::bad_input("--time-to-live-ms needs a number"));
     const NodeService::Options node{.folder = folder,
                                     .run_id = of("run"),

@@ -12,7 +12,7 @@
 #include <thread>
 
 #include "adapters/live/leftovers/mounts.hpp"
-#include "adapters/live/local/procfs.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 #include "deployment.hpp"
 #include "history/base/descriptor.hpp"
 #include "history/base/hex.hpp"

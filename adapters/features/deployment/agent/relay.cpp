@@ -16,7 +16,7 @@
 #include <sstream>
 #include <thread>
 
-#include "adapters/live/local/procfs.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 #include "history/base/write_bytes.hpp"
 #include "keeper.hpp"
 #include "service/saved_state.hpp"

@@ -8,8 +8,8 @@
 #include <cerrno>
 #include <fstream>
 
-#include "adapters/live/local/procfs.hpp"
 #include "adapters/live/local/spawn.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 #include "history/base/descriptor.hpp"
 #include "service/saved_state.hpp"
 

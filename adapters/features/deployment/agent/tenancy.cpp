@@ -7,7 +7,7 @@
 #include "adapters/live/leftovers/mounts.hpp"
 #include "adapters/live/leftovers/signals.hpp"
 #include "adapters/live/local/ports.hpp"
-#include "adapters/live/local/procfs.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 #include "service/saved_state.hpp"
 #include "service/sockets.hpp"
 #include "takeover/checks.hpp"
@@ -47,14 +47,9 @@ std::vector<Endpoint> ports_of(const Json& service) {
 }
 
 bool writes_in(pid_t pid, const fs::path& data) {
-  std::error_code error, gone;
-  for (fs::directory_iterator at(fmt::format("/proc/{}/fd", pid), error), end; !error && at != end;
-       at.increment(error)) {
-    if (fs::read_symlink(*at, gone).string().starts_with((data / "").string()) &&
-        (at->symlink_status(gone).permissions() & fs::perms::owner_write) != fs::perms::none)
-      return true;
-  }
-  return false;
+  return std::ranges::any_of(files_open_in(pid), [&](const OpenFile& file) {
+    return file.is_written && file.target.starts_with((data / "").string());
+  });
 }
 
 // Of a process that has its ports or data and is none of these, a sentence; else nothing.

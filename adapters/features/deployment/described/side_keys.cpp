@@ -2,13 +2,13 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
 #include <thread>
 
 #include <faultline/formats.hpp>
 #include <faultline/text.hpp>
 
 #include "adapters/features/stores/clients/removal.hpp"
+#include "history/base/parse_number.hpp"
 #include "history/base/phrases.hpp"
 #include "workloads/proposed.hpp"
 
@@ -67,9 +67,7 @@ class SideKeys::Client final : public live::KeyClient {
     const Answer answer = ask_until_allowed({all_.has_texts_ ? "get" : "read", key});
     if (!answer.is_ok()) return error_for_key(answer, key);
     const std::string text = answer.value.is_string() ? std::string(answer.value.as_text()) : to_json(answer.value);
-    std::int64_t value = 0;
-    std::from_chars(text.data(), text.data() + text.size(), value);
-    return value;
+    return leading_number<std::int64_t>(text).value_or(0);
   }
 
   Result<void> remove(const std::string& key) override {

@@ -3,8 +3,6 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 
-#include <charconv>
-
 #include <faultline/etcd/holding.hpp>
 
 #include "adapters/etcd/ask_object.hpp"
@@ -12,6 +10,7 @@
 #include "adapters/etcd/key_range.hpp"
 #include "adapters/etcd/login.hpp"
 #include "adapters/live/leased_keys.hpp"
+#include "history/base/parse_number.hpp"
 #include "member_source.hpp"
 
 namespace faultline::etcd {
@@ -52,8 +51,7 @@ class EtcdKeyClient final : public live::KeyClient, public live::LeasedKeys {
     std::int64_t value = 0;
     revision_read_ = 0;
     for (const Json& entry : entries.value()) {
-      const std::string digits = bytes_field(entry, "value").value_or("");
-      std::from_chars(digits.data(), digits.data() + digits.size(), value);
+      value = leading_number<std::int64_t>(bytes_field(entry, "value").value_or("")).value_or(value);
       revision_read_ = integer_field(entry, "mod_revision").value_or(0);
     }
     return value;

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 #include <faultline/formats.hpp>
 #include <faultline/text.hpp>
@@ -14,6 +13,7 @@
 #include "history/base/base64.hpp"
 #include "history/base/hex.hpp"
 #include "history/base/lower_case.hpp"
+#include "history/base/parse_number.hpp"
 #include "history/base/phrases.hpp"
 #include "history/unreadable_reply.hpp"
 #include "unreadable.hpp"
@@ -32,9 +32,7 @@ using Arguments = std::map<std::string, Value>;
 // A text that is one argument and nothing else keeps its type.
 Value filled_json(const Value& json, const Arguments& arguments, const Texts& values) {
   if (json.is_list()) {
-    std::vector<Value> items;
-    for (const Value& item : json.as_list()) items.push_back(filled_json(item, arguments, values));
-    return Value::list(std::move(items));
+    return Value::list(json.as_list(), [&](const Value& item) { return filled_json(item, arguments, values); });
   }
   if (json.is_map()) {
     std::vector<Value::Entry> entries;
@@ -162,9 +160,7 @@ Value::Entry log_arguments(const Event& invocation) {
 
 Value as_written(const Value& value) {
   if (value.is_list()) {
-    std::vector<Value> items;
-    for (const Value& item : value.as_list()) items.push_back(as_written(item));
-    return Value::list(std::move(items));
+    return Value::list(value.as_list(), as_written);
   }
   if (!value.is_string()) return value;
   if (value.as_text().empty()) return {};
@@ -176,8 +172,7 @@ std::optional<Value> pointed_at(Value json, std::string_view pointer) {
   for (std::string step : split(pointer == "json" ? "" : pointer.substr(1), '/')) {
     for (std::size_t at = 0; (at = step.find('~', at)) != step.npos; ++at)
       step.replace(at, 2, step[at + 1] == '1' ? "/" : "~");
-    std::size_t index = SIZE_MAX;
-    std::from_chars(step.data(), step.data() + step.size(), index);
+    const std::size_t index = leading_number<std::size_t>(step).value_or(SIZE_MAX);
     if (json.is_list() && index < json.as_list().size()) {
       json = json.as_list()[index];
     } else if (json.is_map() && std::ranges::count(json.as_map(), Value(step), &Value::Entry::first) > 0) {

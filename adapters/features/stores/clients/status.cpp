@@ -3,13 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 
 #include <faultline/formats.hpp>
 #include <faultline/live/status_probe.hpp>
 #include <faultline/text.hpp>
 
+#include "history/base/parse_number.hpp"
 #include "history/base/phrases.hpp"
 #include "history/base/sha256.hpp"
 #include "protocol.hpp"
@@ -52,10 +52,9 @@ std::vector<Value> metrics_in(std::string_view text, const std::string& selector
     if (!std::ranges::all_of(split(wanted, ','), is_present)) continue;
     // Exporters print every number as a float, as in 1.2e+06.
     const std::string sample = line.substr(std::min(line.find_first_not_of("} \t", labels_end), line.size()));
-    double number = 0;
-    const auto parsed = std::from_chars(sample.data(), sample.data() + sample.size(), number);
+    const double number = leading_number<double>(sample).value_or(NAN);
     const std::string digits = number == std::floor(number) ? fmt::format("{:.0f}", number) : fmt::format("{}", number);
-    values.push_back(parsed.ec == std::errc() && std::isfinite(number) ? Value(digits) : Value());
+    values.push_back(std::isfinite(number) ? Value(digits) : Value());
   }
   return values;
 }
@@ -77,10 +76,8 @@ std::optional<Value> pointed_at_each(const Value& json, const std::string& point
   auto items = star == 0 ? json : pointed_at(json, pointer.substr(0, star));
   if (!items || items->is_null()) return items;
   if (!items->is_list()) return std::nullopt;
-  std::vector<Value> found;
-  for (const Value& item : items->as_list())
-    found.push_back(pointed_at(item, pointer.substr(star + 2)).value_or(Value()));
-  return Value::list(std::move(found));
+  return Value::list(items->as_list(),
+                     [&](const Value& item) { return pointed_at(item, pointer.substr(star + 2)).value_or(Value()); });
 }
 
 Result<Value> field_in(std::string_view answer, const Value& json, const StatusDescription& fields,
@@ -198,10 +195,8 @@ Result<NodeStatus> status_in(std::string_view answer, const StatusDescription& f
   const auto number = [&](const std::string& pointer) -> std::optional<std::int64_t> {
     const std::string digits = text(pointer);
     if (digits.empty()) return std::nullopt;
-    std::int64_t value = 0;
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
-    if (error != std::errc() || end != digits.data() + digits.size()) complain("no whole number at " + pointer);
-    return value;
+    if (!parse_number<std::int64_t>(digits)) complain("no whole number at " + pointer);
+    return leading_number<std::int64_t>(digits).value_or(0);
   };
   NodeStatus status{.role = live::normal_role(clip(text(fields.role), longest), fields.leader),
                     .term = number(fields.term),

@@ -131,9 +131,7 @@ SuiteCase case_from(const Value& stored) {
 }  // namespace
 
 Value cases_to_value(const SuiteCases& cases, Pictures pictures) {
-  std::vector<Value> list;
-  for (const SuiteCase& one : cases) list.push_back(case_to_value(one, pictures));
-  return Value::list(std::move(list));
+  return Value::list(cases, [&](const SuiteCase& one) { return case_to_value(one, pictures); });
 }
 
 SuiteCases cases_from_value(const Value& value) {

@@ -252,7 +252,7 @@ Result<void> clock_faults_work() {
 
 Result<bool> undo_clock_patch(const ClockUndo& undo) {
   using namespace clock;
-  if (undo.boot_id != boot_identity() || start_time(undo.pid) != undo.start_time) return false;
+  if (undo.boot_id != boot_id() || start_time(undo.pid) != undo.start_time) return false;
   if (thread_state(undo.pid, undo.pid) == 'Z' && threads_of(undo.pid).size() <= 1) return false;
   const auto taken = on_tracer_thread<TakenOut>([&] { return halt_and_take_out(undo); });
   if (!taken) return taken.error();

@@ -218,7 +218,7 @@ Result<Site> inspect(pid_t pid) {
                               "restart the process");
   }
   Site site;
-  site.undo = {.pid = pid, .start_time = *started, .boot_id = boot_identity(), .words = {}};
+  site.undo = {.pid = pid, .start_time = *started, .boot_id = boot_id(), .words = {}};
   site.avoid = vdso.value().image.avoid.at(mapping.begin);
   site.pages = *hole;
   site.namespace_offsets = offsets.value();

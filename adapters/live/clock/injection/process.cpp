@@ -1,41 +1,18 @@
 #include "process.hpp"
 
-#include <dirent.h>
 #include <elf.h>
 #include <fcntl.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <charconv>
-#include <memory>
 #include <sstream>
 #include <system_error>
 #include <utility>
 
-#include "history/base/parse_number.hpp"
-#include "history/base/read_bytes.hpp"
-
 namespace faultline::live::clock {
-namespace {
-
-std::string proc(pid_t pid, std::string_view name) { return "/proc/" + std::to_string(pid) + "/" + std::string(name); }
-
-std::string task(pid_t pid, pid_t tid, std::string_view name) {
-  return proc(pid, "task/") + std::to_string(tid) + "/" + std::string(name);
-}
-
-// The fields of a stat file after the command's name, which stands in parentheses and may hold anything.
-std::istringstream stat_fields(const std::string& text) {
-  const auto close = text.rfind(')');
-  return std::istringstream(close == std::string::npos ? "" : text.substr(close + 1));
-}
-
-}  // namespace
 
 std::string errno_message(int error) { return std::generic_category().message(error); }
-
-std::string read_text(const std::string& path) { return read_bytes(path).value_or(""); }
 
 std::vector<Mapping> parse_mappings(std::string_view text) {
   std::vector<Mapping> mappings;
@@ -55,7 +32,7 @@ std::vector<Mapping> parse_mappings(std::string_view text) {
   return mappings;
 }
 
-std::vector<Mapping> mappings_of(pid_t pid) { return parse_mappings(read_text(proc(pid, "maps"))); }
+std::vector<Mapping> mappings_of(pid_t pid) { return parse_mappings(read_proc(proc_path(pid, "maps"))); }
 
 // A kernel for arm64 may itself have so few addresses.
 bool is_user_mode_linux(const Mapping& vdso, const InstructionSet& instructions) {
@@ -98,38 +75,9 @@ std::optional<std::uint64_t> find_hole(std::span<const Mapping> mappings, const 
   return best;
 }
 
-std::string status_field(pid_t pid, std::string_view name) {
-  std::istringstream lines(read_text(proc(pid, "status")));
-  const std::string prefix = std::string(name) + ":";
-  for (std::string line; std::getline(lines, line);) {
-    if (!line.starts_with(prefix)) continue;
-    const auto begin = line.find_first_not_of(" \t", prefix.size());
-    return begin == std::string::npos ? "" : line.substr(begin);
-  }
-  return {};
-}
-
-std::vector<pid_t> threads_of(pid_t pid) {
-  std::vector<pid_t> tids;
-  const std::unique_ptr<DIR, int (*)(DIR*)> folder(::opendir(proc(pid, "task").c_str()),
-                                                   [](DIR* d) { return ::closedir(d); });
-  if (!folder) return tids;
-  while (const dirent* entry = ::readdir(folder.get())) {
-    if (const auto tid = parse_number<pid_t>(entry->d_name)) tids.push_back(*tid);
-  }
-  std::sort(tids.begin(), tids.end());
-  return tids;
-}
-
-char thread_state(pid_t pid, pid_t tid) {
-  char state = '?';
-  stat_fields(read_text(task(pid, tid, "stat"))) >> state;
-  return state;
-}
-
 // "… 0x7ffd4a2b1c10 0x7f2f3e4c0a17", or "running".
 std::optional<Sleep> sleeping_at(pid_t pid, pid_t tid) {
-  const std::string text = read_text(task(pid, tid, "syscall"));
+  const std::string text = read_proc(proc_path(pid, "task/" + std::to_string(tid) + "/syscall"));
   const auto last = text.rfind(" 0x");
   const auto before = last == std::string::npos || last == 0 ? last : text.rfind(" 0x", last - 1);
   if (before == std::string::npos) return std::nullopt;
@@ -141,26 +89,9 @@ std::optional<Sleep> sleeping_at(pid_t pid, pid_t tid) {
   return sleep;
 }
 
-std::optional<std::uint64_t> start_time(pid_t pid) {
-  auto fields = stat_fields(read_text(proc(pid, "stat")));
-  constexpr int first_field = 3;
-  constexpr int start_time_field = 22;
-  std::string skipped;
-  for (int field = first_field; field < start_time_field; ++field) fields >> skipped;
-  std::uint64_t ticks = 0;
-  if (!(fields >> ticks)) return std::nullopt;
-  return ticks;
-}
-
-std::string boot_identity() {
-  std::string id = read_text("/proc/sys/kernel/random/boot_id");
-  while (!id.empty() && id.back() == '\n') id.pop_back();
-  return id;
-}
-
 std::string names_in_executable(pid_t pid) {
   constexpr std::uint64_t longest_table = 64 << 20;
-  const Descriptor file(::open(proc(pid, "exe").c_str(), O_RDONLY | O_CLOEXEC));
+  const Descriptor file(::open(proc_path(pid, "exe").c_str(), O_RDONLY | O_CLOEXEC));
   const auto read = [&](void* into, std::size_t size, std::uint64_t offset) {
     return ::pread(file.get(), into, size, static_cast<off_t>(offset)) == static_cast<ssize_t>(size);
   };
@@ -179,7 +110,7 @@ std::string names_in_executable(pid_t pid) {
 }
 
 std::optional<std::vector<std::byte>> read_memory(pid_t pid, std::uint64_t address, std::size_t size) {
-  const Descriptor memory(::open(proc(pid, "mem").c_str(), O_RDONLY | O_CLOEXEC));
+  const Descriptor memory(::open(proc_path(pid, "mem").c_str(), O_RDONLY | O_CLOEXEC));
   std::vector<std::byte> bytes(size);
   if (!memory || ::pread(memory.get(), bytes.data(), size, static_cast<off_t>(address)) != static_cast<ssize_t>(size))
     return std::nullopt;

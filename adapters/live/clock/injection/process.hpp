@@ -1,4 +1,4 @@
-// What the clock fault reads about a process from /proc: its mappings, threads, memory, and why it may not be touched.
+// What the clock fault reads about a process from /proc: its mappings, its memory, and where its threads sleep.
 //
 // Everything may be out of date when it returns. Any thread.
 #pragma once
@@ -13,6 +13,7 @@
 
 #include <faultline/result.hpp>
 
+#include "adapters/live/procfs/procfs.hpp"
 #include "history/base/descriptor.hpp"
 #include "instructions.hpp"
 
@@ -38,24 +39,13 @@ bool is_user_mode_linux(const Mapping& vdso, const InstructionSet& instructions)
 std::optional<std::uint64_t> find_hole(std::span<const Mapping> mappings, const Mapping& near, std::uint64_t size,
                                        std::uint64_t page_size, const InstructionSet& instructions);
 
-std::string read_text(const std::string& path);
 std::string errno_message(int error);
-// A field of /proc/PID/status, e.g. "TracerPid"; empty if there is none.
-std::string status_field(pid_t pid, std::string_view name);
 
-// In ascending order; empty if it is gone.
-std::vector<pid_t> threads_of(pid_t pid);
-// The state of one thread: R, S, D, T, t, Z, X; '?' if it is gone.
-char thread_state(pid_t pid, pid_t tid);
 // Where a thread that sleeps in the kernel will go on; nullopt if it runs.
 struct Sleep {
   std::uint64_t stack = 0, instruction = 0;
 };
 std::optional<Sleep> sleeping_at(pid_t pid, pid_t tid);
-
-// Start time in clock ticks since boot, which with the pid names a process for good.
-std::optional<std::uint64_t> start_time(pid_t pid);
-std::string boot_identity();
 
 // The names of the sections and of the dynamic symbols of its executable, separated by zero bytes; empty if unreadable.
 std::string names_in_executable(pid_t pid);

@@ -8,7 +8,6 @@
 #include <cerrno>
 #include <chrono>
 #include <cstdlib>
-#include <filesystem>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,8 +20,6 @@
 namespace faultline::live::clock {
 namespace {
 
-std::string directory_of(pid_t pid) { return "/proc/" + std::to_string(pid); }
-
 // The number after the first such label; -1 if there is none.
 int number_after(const std::string& text, std::string_view label, std::size_t from = 0) {
   const std::size_t at = text.find(label, from);
@@ -30,16 +27,13 @@ int number_after(const std::string& text, std::string_view label, std::size_t fr
 }
 
 std::string descriptor_info(pid_t pid, int descriptor) {
-  return read_text(directory_of(pid) + "/fdinfo/" + std::to_string(descriptor));
+  return read_proc(proc_path(pid, "fdinfo/" + std::to_string(descriptor)));
 }
 
 std::vector<int> timerfds_of(pid_t pid) {
   std::vector<int> descriptors;
-  std::error_code error, closed;
-  for (std::filesystem::directory_iterator at(directory_of(pid) + "/fd", error), end; !error && at != end;
-       at.increment(error)) {
-    if (std::filesystem::read_symlink(*at, closed) == "anon_inode:[timerfd]")
-      descriptors.push_back(std::atoi(at->path().filename().c_str()));
+  for (const OpenFile& file : files_open_in(pid)) {
+    if (file.target == "anon_inode:[timerfd]") descriptors.push_back(file.descriptor);
   }
   return descriptors;
 }
@@ -114,7 +108,7 @@ clockid_t clock_of_timerfd(pid_t tid, int descriptor) {
 }
 
 clockid_t clock_of_posix_timer(pid_t tid, int timer) {
-  const std::string timers = "\n" + read_text(directory_of(tid) + "/timers");
+  const std::string timers = "\n" + read_proc(proc_path(tid, "timers"));
   return number_after(timers, "ClockID:", timers.find("\nID: " + std::to_string(timer) + "\n"));
 }
 

@@ -139,11 +139,11 @@ Error denied(pid_t pid, int error) {
   const std::string who = "process " + std::to_string(pid);
   if (error == ESRCH) return Error::environment(who + " does not exist");
   if (const std::string tracer = status_field(pid, "TracerPid"); !tracer.empty() && tracer != "0") {
-    std::string name = read_text("/proc/" + tracer + "/comm");
+    std::string name = read_proc("/proc/" + tracer + "/comm");
     while (!name.empty() && name.back() == '\n') name.pop_back();
     return Error::environment(who + " is traced by process " + tracer + " (" + name + ")", "stop the debugger");
   }
-  const std::string scope = read_text("/proc/sys/kernel/yama/ptrace_scope");
+  const std::string scope = read_proc("/proc/sys/kernel/yama/ptrace_scope");
   if (!scope.empty() && scope.front() != '0') {
     return Error::environment(who + " may not be traced: ptrace_scope is " + scope.substr(0, 1),
                               scope.front() == '3' ? "boot with kernel.yama.ptrace_scope below 3"

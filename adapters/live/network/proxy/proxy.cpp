@@ -20,9 +20,9 @@
 #include <optional>
 #include <span>
 
+#include "adapters/live/procfs/procfs.hpp"
 #include "bypass.hpp"
 #include "gated_connection.hpp"
-#include "local/procfs.hpp"
 #include "local/spawn.hpp"
 #include "network/sounding.hpp"
 #include "socket_owner.hpp"

@@ -10,7 +10,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstring>
 #include <memory>
 #include <sstream>
@@ -19,7 +18,8 @@
 
 #include <fmt/format.h>
 
-#include "local/procfs.hpp"
+#include "adapters/live/procfs/procfs.hpp"
+#include "history/base/parse_number.hpp"
 
 namespace faultline::live {
 namespace {
@@ -30,10 +30,8 @@ std::optional<std::uint64_t> inode_of_line(std::string_view line) {
   constexpr int inode_field = 10;
   std::string word;
   for (int i = 0; i < inode_field; ++i) fields >> word;
-  std::uint64_t inode = 0;
-  const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), inode);
-  if (error != std::errc() || inode == 0) return std::nullopt;  // 0: nobody has it open any more
-  return inode;
+  const auto inode = leading_number<std::uint64_t>(word);
+  return inode == 0U ? std::nullopt : inode;  // 0: nobody has it open any more
 }
 
 }  // namespace
@@ -106,9 +104,7 @@ std::optional<std::uint64_t> inode_from_proc(std::uint16_t local_port, std::uint
 
 std::vector<LoopbackSocket> sockets_at(const std::vector<std::uint16_t>& ports) {
   const auto port_of = [](const std::string& address) {
-    std::uint16_t port = 0;
-    std::from_chars(address.data() + address.find(':') + 1, address.data() + address.size(), port, 16);
-    return port;
+    return leading_number<std::uint16_t>(address.substr(address.find(':') + 1), 16).value_or(0);
   };
   std::vector<LoopbackSocket> sockets;
   for (const char* table : {"/proc/thread-self/net/tcp", "/proc/thread-self/net/tcp6"}) {

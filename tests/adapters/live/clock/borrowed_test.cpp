@@ -15,7 +15,7 @@ using test::Target;
 
 // The number of the system call in which it sleeps, or "running".
 std::string call_of(const Target& target) {
-  const std::string text = clock::read_text("/proc/" + std::to_string(target.pid()) + "/syscall");
+  const std::string text = read_proc("/proc/" + std::to_string(target.pid()) + "/syscall");
   return text.substr(0, text.find(' '));
 }
 
@@ -51,7 +51,7 @@ TEST(BorrowedThread, ContinuesItsSleepForTheTimeThatIsLeft) {
   target.expect_ready();
   ASSERT_EQ(target.ask("sleep"), "sleeping");
   const auto sleeps_in = [&](long call) {
-    return clock::thread_state(target.pid(), target.pid()) == 'S' && call_of(target) == std::to_string(call);
+    return thread_state(target.pid(), target.pid()) == 'S' && call_of(target) == std::to_string(call);
   };
   ASSERT_TRUE(test::eventually([&] { return sleeps_in(SYS_clock_nanosleep); }));
   ASSERT_TRUE(borrow(target));

@@ -39,7 +39,7 @@ struct Waited {
 // Returns once the target sleeps in the kernel, or has finished a short wait.
 void begin_wait(Target& target, const std::string& how, const std::string& rest) {
   ASSERT_EQ(target.ask("until " + how + " " + rest), "waiting");
-  ASSERT_TRUE(test::eventually([&] { return clock::thread_state(target.pid(), target.pid()) == 'S'; }));
+  ASSERT_TRUE(test::eventually([&] { return thread_state(target.pid(), target.pid()) == 'S'; }));
 }
 
 Waited end_of_wait(Target& target) {
@@ -144,7 +144,7 @@ TEST(ClockTracer, APausedProcessStaysPausedThroughAChange) {
   ClockTracer tracer = traced(target);
   begin_wait(target, "cond", "wall 3600000");
   ::kill(target.pid(), SIGSTOP);
-  ASSERT_TRUE(test::eventually([&] { return clock::thread_state(target.pid(), target.pid()) == 't'; }));
+  ASSERT_TRUE(test::eventually([&] { return thread_state(target.pid(), target.pid()) == 't'; }));
   const std::uint64_t reads = tracer.reads().wall;
   ASSERT_TRUE(tracer.set(jump_by(2h)).ok());
   std::this_thread::sleep_for(50ms);
@@ -189,7 +189,7 @@ TEST(ClockTracer, TheDaemonsExitStatusIsLeftToItsParent) {
   target.expect_ready();
   ClockTracer tracer = traced(target);
   EXPECT_EQ(target.ask("quit"), "(ended)");
-  ASSERT_TRUE(test::eventually([&] { return clock::status_field(target.pid(), "TracerPid") == "0"; }));
+  ASSERT_TRUE(test::eventually([&] { return status_field(target.pid(), "TracerPid") == "0"; }));
   siginfo_t ended{};
   ASSERT_EQ(::waitid(P_PID, static_cast<id_t>(target.pid()), &ended, WEXITED | WNOWAIT), 0);
   EXPECT_EQ(ended.si_code, CLD_EXITED);

@@ -9,8 +9,8 @@
 
 #include <fmt/format.h>
 
-#include "adapters/live/local/procfs.hpp"
 #include "adapters/live/local/spawn.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 #include "history/base/phrases.hpp"
 #include "systemd.hpp"
 

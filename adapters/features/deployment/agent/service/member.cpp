@@ -11,7 +11,7 @@
 
 #include "adapters/live/clock/seccomp.hpp"
 #include "adapters/live/local/ports.hpp"
-#include "adapters/live/local/procfs.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 #include "saved_state.hpp"
 #include "sockets.hpp"
 

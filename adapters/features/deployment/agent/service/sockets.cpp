@@ -8,7 +8,7 @@
 #include <array>
 #include <sstream>
 
-#include "adapters/live/local/procfs.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 
 namespace faultline::live::agent {
 namespace {

@@ -9,8 +9,8 @@
 
 #include <faultline/live/daemon.hpp>
 
-#include "adapters/live/local/procfs.hpp"
 #include "adapters/live/local/spawn.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::live::agent {

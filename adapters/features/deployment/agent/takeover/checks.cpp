@@ -9,7 +9,7 @@
 
 #include "adapters/live/leftovers/mounts.hpp"
 #include "adapters/live/local/ports.hpp"
-#include "adapters/live/local/procfs.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 
 namespace faultline::live::agent {
 namespace {
@@ -18,23 +18,6 @@ namespace fs = std::filesystem;
 
 bool is_inside(const fs::path& path, const fs::path& folder) {
   return std::ranges::mismatch(folder, path).in1 == folder.end();
-}
-
-struct OpenFile {
-  std::string descriptor;
-  fs::path target;
-  bool is_written = false;
-};
-
-std::vector<OpenFile> files_open_in(pid_t pid) {
-  std::vector<OpenFile> files;
-  std::error_code error, gone;
-  for (fs::directory_iterator at(fmt::format("/proc/{}/fd", pid), error), end; !error && at != end;
-       at.increment(error)) {
-    const bool is_written = (at->symlink_status(gone).permissions() & fs::perms::owner_write) != fs::perms::none;
-    files.push_back({at->path().filename(), fs::read_symlink(*at, gone), is_written});
-  }
-  return files;
 }
 
 // An empty file is a lock, and a deleted one is scratch space.
@@ -79,7 +62,7 @@ Result<void> check_writes_stay_inside(const std::vector<ProcessIdentity>& daemon
   std::vector<std::pair<pid_t, fs::path>> written;
   for (const ProcessIdentity& process : daemon) {
     for (const OpenFile& file : files_open_in(process.pid)) {
-      if (file.descriptor == "1" || file.descriptor == "2") harmless.push_back(file.target);
+      if (file.descriptor == 1 || file.descriptor == 2) harmless.emplace_back(file.target);
       if (file.is_written && !is_inside(file.target, data)) written.emplace_back(process.pid, file.target);
     }
   }

@@ -9,7 +9,7 @@
 #include <faultline/live/logins.hpp>
 #include <faultline/text.hpp>
 
-#include "adapters/live/local/procfs.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 #include "architecture.hpp"
 #include "history/base/hex.hpp"
 #include "history/base/phrases.hpp"

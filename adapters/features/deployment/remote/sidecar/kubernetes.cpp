@@ -7,8 +7,8 @@
 
 #include <faultline/text.hpp>
 
-#include "adapters/live/local/procfs.hpp"
 #include "adapters/live/local/spawn.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 #include "link/architecture.hpp"
 #include "machines.hpp"
 #include "member_container.hpp"

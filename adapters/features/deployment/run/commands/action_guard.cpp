@@ -13,7 +13,7 @@
 #include <faultline/formats.hpp>
 #include <faultline/live/leftovers.hpp>
 
-#include "adapters/live/local/procfs.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 #include "adapters/platform/system.hpp"
 #include "history/base/phrases.hpp"
 #include "history/notes/stored_fields.hpp"

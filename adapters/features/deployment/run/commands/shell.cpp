@@ -10,8 +10,8 @@
 #include <faultline/text.hpp>
 
 #include "adapters/live/leftovers/end_processes.hpp"
-#include "adapters/live/local/procfs.hpp"
 #include "adapters/live/local/spawn.hpp"
+#include "adapters/live/procfs/procfs.hpp"
 #include "adapters/live/secrets/secret_search.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "history/base/phrases.hpp"

@@ -2,9 +2,9 @@
 #include <boost/version.hpp>
 
 #include <algorithm>
-#include <charconv>
 
 #include "history/base/hex.hpp"
+#include "history/base/parse_number.hpp"
 #include "history/base/phrases.hpp"
 #include "http.hpp"
 
@@ -64,8 +64,7 @@ class HeadParser final : public beast::http::basic_parser<IsRequest> {
 
 Value parameter_value(const std::string& text) {
   if (text == "true" || text == "false") return text == "true";
-  std::int64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
+  const std::int64_t number = parse_number<std::int64_t>(text).value_or(0);
   if (std::to_string(number) == text) return number;
   return text_of_bytes(text);
 }

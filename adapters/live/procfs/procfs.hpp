@@ -22,6 +22,15 @@ struct ProcessStat {
 // nullopt: there is no such process (or /proc is not readable).
 std::optional<ProcessStat> read_stat(pid_t pid);
 
+// In clock ticks since boot. With the pid, it names a process for good.
+std::optional<std::uint64_t> start_time(pid_t pid);
+// A field of /proc/PID/status, e.g. "TracerPid"; empty if there is none.
+std::string status_field(pid_t pid, std::string_view name);
+
+// In ascending order; empty if it is gone.
+std::vector<pid_t> threads_of(pid_t pid);
+// The state of one thread, as in ProcessStat; '?' if it is gone.
+char thread_state(pid_t pid, pid_t tid);
 // The states of all its threads, e.g. "SSST"; empty if it is gone.
 std::string thread_states(pid_t pid);
 
@@ -47,6 +56,8 @@ class ProcessCensus {
   std::map<pid_t, ino_t> inodes_;  // of the directories in /proc; a process that reuses a pid gets another
 };
 
+// "/proc/PID/NAME"
+inline std::string proc_path(pid_t pid, const std::string& name) { return "/proc/" + std::to_string(pid) + "/" + name; }
 // The text of a file of /proc; what could be read of it if its process ends meanwhile.
 std::string read_proc(const std::string& path);
 
@@ -58,7 +69,14 @@ std::vector<pid_t> family_of(pid_t pid);
 // The first of the process and its descendants that this one may not look into or trace; 0 if there is none. Without
 // CAP_SYS_PTRACE, that is one which has changed its user or is not dumpable.
 pid_t hidden_in_family_of(pid_t pid);
-// What its descriptors lead to, as /proc/PID/fd has it: a path, or a name such as "socket:[4711]".
+
+struct OpenFile {
+  int descriptor = 0;
+  std::string target;  // a path, or a name such as "socket:[4711]"
+  bool is_written = false;
+};
+std::vector<OpenFile> files_open_in(pid_t pid);
+// Their targets.
 std::set<std::string> descriptor_links_of(pid_t pid);
 // The numeric address for the hexadecimal words of /proc/net/tcp and tcp6.
 std::string address_in_table(const char* hexadecimal);

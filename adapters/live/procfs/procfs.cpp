@@ -24,10 +24,6 @@
 namespace faultline::live {
 namespace {
 
-std::string proc_path(pid_t pid, std::string_view name) {
-  return "/proc/" + std::to_string(pid) + "/" + std::string(name);
-}
-
 template <class Visit>
 void for_each_entry(const std::string& directory, Visit visit) {
   const std::unique_ptr<DIR, int (*)(DIR*)> stream(::opendir(directory.c_str()), [](DIR* d) { return ::closedir(d); });
@@ -94,15 +90,36 @@ std::string read_proc(const std::string& path) {
 
 std::optional<ProcessStat> read_stat(pid_t pid) { return parse_stat(read_proc(proc_path(pid, "stat"))); }
 
+std::optional<std::uint64_t> start_time(pid_t pid) {
+  return read_stat(pid).transform([](const ProcessStat& stat) { return stat.start_time; });
+}
+
+std::string status_field(pid_t pid, std::string_view name) {
+  std::istringstream lines(read_proc(proc_path(pid, "status")));
+  const std::string prefix = std::string(name) + ":";
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with(prefix)) return line.erase(0, line.find_first_not_of(" \t", prefix.size()));
+  }
+  return {};
+}
+
+std::vector<pid_t> threads_of(pid_t pid) {
+  std::vector<pid_t> tids;
+  for_each_entry(proc_path(pid, "task"), [&](std::string_view name, ino_t) {
+    if (const auto tid = parse_number<pid_t>(name)) tids.push_back(*tid);
+  });
+  std::ranges::sort(tids);
+  return tids;
+}
+
+char thread_state(pid_t pid, pid_t tid) {
+  return parse_stat(read_proc(proc_path(pid, "task/" + std::to_string(tid) + "/stat"))).value_or(ProcessStat()).state;
+}
+
 std::string thread_states(pid_t pid) {
   std::string states;
-  const std::string tasks = proc_path(pid, "task");
-  for_each_entry(tasks, [&](std::string_view name, ino_t) {
-    if (name.front() == '.') return;
-    std::string path = tasks;
-    path.append("/").append(name).append("/stat");
-    if (const auto stat = parse_stat(read_proc(path))) states += stat->state;
-  });
+  for (const pid_t tid : threads_of(pid)) states += thread_state(pid, tid);
+  std::erase(states, '?');
   return states;
 }
 
@@ -161,12 +178,20 @@ pid_t hidden_in_family_of(pid_t pid) {
   return 0;
 }
 
+std::vector<OpenFile> files_open_in(pid_t pid) {
+  namespace fs = std::filesystem;
+  std::vector<OpenFile> files;
+  std::error_code error, gone;
+  for (fs::directory_iterator at(proc_path(pid, "fd"), error), end; !error && at != end; at.increment(error)) {
+    const bool is_written = (at->symlink_status(gone).permissions() & fs::perms::owner_write) != fs::perms::none;
+    files.push_back({std::stoi(at->path().filename()), fs::read_symlink(*at, gone), is_written});
+  }
+  return files;
+}
+
 std::set<std::string> descriptor_links_of(pid_t pid) {
   std::set<std::string> links;
-  std::error_code error, gone;
-  for (std::filesystem::directory_iterator at(proc_path(pid, "fd"), error), end; !error && at != end;
-       at.increment(error))
-    links.insert(std::filesystem::read_symlink(*at, gone));
+  for (OpenFile& file : files_open_in(pid)) links.insert(std::move(file.target));
   return links;
 }
 
@@ -197,9 +222,7 @@ std::vector<std::string> listening_of(pid_t pid) {
   return found;
 }
 
-bool is_dumping_core(pid_t pid) {
-  return read_proc("/proc/" + std::to_string(pid) + "/status").find("\nCoreDumping:\t1") != std::string::npos;
-}
+bool is_dumping_core(pid_t pid) { return status_field(pid, "CoreDumping") == "1"; }
 
 pid_t server_of(pid_t pid) {
   for (const pid_t member : family_of(pid)) {

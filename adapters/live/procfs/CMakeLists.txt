@@ -1,0 +1,1 @@
+faultline_room(procfs LIGHT DEPENDS base)
