@@ -153,7 +153,8 @@ Result<ChosenCluster> resolve_cluster(const RunBasis& run, const WorkloadInfo& w
   // A run.toml has what its preset has sampled, and a schedule in place of the preset.
   const auto& sampled = run.has_stored_schedule() ? asked.gomaxprocs : preset.gomaxprocs;
   const auto gomaxprocs = first_of(asked.gomaxprocs, sampled).idle_if(!takes_gomaxprocs(run.system, nodes()));
-  if (is_supervised) all.insert(all.end(), {asked.network, gomaxprocs, asked.fails_over_within});
+  const bool is_alone = facts.is_one_server || (asked.nodes.is_given() && nodes() == 1);
+  if (is_supervised) all.insert(all.end(), {asked.network, gomaxprocs, asked.fails_over_within.idle_if(is_alone)});
   if (std::ranges::contains(paths, "lease")) all.push_back(asked.max_clock_drift.idle_if(reads() != "lease"));
   // raftd has only etcd's JSON gateway.
   const bool speaks_as_etcd = reached_as(*run.system.row).facts.name == "etcd";

@@ -80,7 +80,7 @@ bool can_upgrade(const RunBasis& run, const Names& groups) {
   if (run.has_preset())
     return allows_fault_group("upgrade", asked.nemesis.is_given() ? asked.nemesis.text() : "", asked.preset(),
                               asked.without.text());
-  const bool is_replay = run.schedule != nullptr && !run.has_own_schedule();
+  const bool is_replay = run.schedule != nullptr && !run.has_own_schedule() && !asked.is_typed(asked.upgrade_to);
   const bool plays_test =
       run.schedule == nullptr && run.system.description && !asked.nemesis.is_given() && asked.upgrade_to.is_given();
   return is_replay || plays_test || asked.upgrades_later || std::ranges::contains(groups, "upgrade");

@@ -47,7 +47,7 @@ Result<ChosenFaults> random_faults(const RunBasis& run, const runner::RunConfig&
   if (faults.config.has("clock")) {
     // Only a user who asks for clock faults gets a monotonic clock that is far slower than any system is promised.
     const auto skew = first_of(asked.clock_skew, asked.clock_skew.with(asked.nemesis.is_given() ? "auto" : "random"));
-    faults.options.push_back(skew);
+    faults.options.push_back(skew.idle_if(parse_duration(skew()) && asked.fault_key("clock.change") == "rate"));
     faults.config.skews_cut_off_leader = skew() != "random" && !config.mvcc;
     if (const auto size = parse_duration(skew())) faults.config.clock_skew = size.value();
   }
@@ -59,7 +59,7 @@ Result<ChosenFaults> scheduled_faults(const RunBasis& run, const runner::RunConf
   ChosenFaults faults{config.faults, groups.keys, {run.asked.schedule.with(runner::given_schedule_file)}};
   faults.config.schedule = *run.schedule;
   // A run that is replayed has the option in its run.toml, and its faults in a schedule.
-  if (!run.has_own_schedule()) faults.options.push_back(run.asked.clock_skew.cleared());
+  if (!run.has_own_schedule()) faults.options.push_back(run.asked.clock_skew.cleared().idle_if(true));
   return with_used_keys(run, faults, {});
 }
 

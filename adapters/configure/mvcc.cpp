@@ -38,12 +38,15 @@ Request sample_defaults(const RunBasis& run, const MvccSettings& sampled) {
   return defaults;
 }
 
-// A run.toml lists all settings, up to the last one, whether or not its run uses them. Flags add theirs behind these.
+// A run.toml lists all settings in their order, whether or not its run uses them. Flags add theirs behind these.
 std::vector<std::string> own_pins(const Request& asked) {
   std::vector<std::string> pins = asked.mvcc();
   const std::vector<MvccSettingInfo> all = mvcc_setting_infos();
-  const auto last = std::ranges::find(pins, all.back().name, [](const auto& pin) { return split(pin, '=').front(); });
-  if (last != pins.end() && last - pins.begin() > std::ssize(all) / 2) pins.erase(pins.begin(), last + 1);
+  auto own = pins.begin();
+  for (const MvccSettingInfo& setting : all) {
+    if (own != pins.end() && own->starts_with(std::string(setting.name) + "=")) ++own;
+  }
+  if (own - pins.begin() > std::ssize(all) / 2) pins.erase(pins.begin(), own);
   return pins;
 }
 

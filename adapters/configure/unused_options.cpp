@@ -31,8 +31,8 @@ std::vector<Advice> advice_for_options(const Request& asked) {
        "requires --preset and a run that plays episodes, so neither --aim nor --episodes 0",
        "add --preset hunt and remove those two, or remove --episode"},
       {{asked.clock_skew},
-       "has no effect with --preset or --schedule, or if clock is not among the faults of this run",
-       "name clock in --nemesis, or remove it"},
+       "has no effect without random jumps of clocks, which presets, schedules, replays and short hunts lack",
+       "remove it, or give it to a run with --nemesis clock"},
       {{asked.mvcc, asked.avoid}, "requires the workload mvcc", "add --workload mvcc, or remove it"},
       {{asked.ttl}, "requires the workload lock, fenced-lock or lease", "choose one of them, or remove it"},
       {{asked.maelstrom}, "requires --target maelstrom"},
@@ -51,7 +51,7 @@ std::vector<Advice> advice_for_options(const Request& asked) {
       {{asked.rollback},
        "has no effect in a run without an upgrade",
        "name the next version with --upgrade-to and allow the fault upgrade, or remove it"},
-      {{asked.protocol, asked.skip_hashkv}, "applies only to etcd", "remove it"},
+      {{asked.protocol, asked.skip_hashkv}, "applies only to etcd, and to raftd's JSON gateway", "remove it"},
       {{asked.gomaxprocs},
        "applies only to a server that faultline starts, that may be written in Go, and whose description does not set "
        "GOMAXPROCS"},
@@ -81,7 +81,9 @@ std::vector<Advice> advice_for_options(const Request& asked) {
        "cannot be used with --endpoints unless there are faults to inject",
        "add --nemesis, or remove one of them"},
       {{asked.yes}, "applies only to --inventory and --endpoints", "remove it"},
-      {{asked.fails_over_within}, "has no effect with --endpoints", "use --max-outage"}};
+      {{asked.fails_over_within},
+       "has no effect on one node, or with --endpoints",
+       "remove it, or use --max-outage with --endpoints"}};
 }
 
 }  // namespace

@@ -1,4 +1,5 @@
 // Reads a command line, a configuration file and the keys of --set into a Request.
+#include <faultline/formats.hpp>
 #include <faultline/nemesis.hpp>
 #include <faultline/text.hpp>
 #include <faultline/workload.hpp>
@@ -16,6 +17,8 @@
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/toml_text.hpp"
 #include "command_line.hpp"
+#include "history/base/read_bytes.hpp"
+#include "history/base/sha256.hpp"
 #include "password.hpp"
 #include "request.hpp"
 #include "secret_options.hpp"
@@ -47,6 +50,16 @@ void upgrade_options_of_run(toml::table& options) {
     parameters->erase("dwell");
     if ((*parameters)["mechanism"] == "netem") parameters->erase("mechanism");
   }
+}
+
+// The verdict of a run has the hash of its run.toml.
+bool differs_from_verdict(const std::filesystem::path& file) {
+  const std::string hash = hexadecimal(sha256(read_bytes(file).value_or("")));
+  const auto verdict = parse_json(read_bytes(file.parent_path() / "verdict.json").value_or(""));
+  const Value artefacts = verdict ? verdict.value().get("artefacts") : Value();
+  return artefacts.is_list() && std::ranges::any_of(artefacts.as_list(), [&](const Value& artefact) {
+           return artefact.get("file") == Value("run.toml") && artefact.get("sha256") != Value(hash);
+         });
 }
 
 std::string suggestion(std::string_view word, const std::vector<std::string_view>& known) {
@@ -392,8 +405,9 @@ void RequestReader::read_file(const std::string& path, std::string_view section)
   const std::vector<std::string> first = split(ordered.value_or(""), ',');
   std::ranges::stable_sort(packages, {}, [&](const std::string& group) { return std::ranges::find(first, group); });
   if (!packages.empty()) assign("nemesis", join(packages, ","), path);
-  request_.is_stored = is_stored;
-  if (is_stored) drop_idle_options(request_);
+  // A run.toml that the user has edited, and gives to `run`, is a configuration like any other.
+  request_.is_stored = is_stored && (request_.arguments.empty() || !differs_from_verdict(file));
+  if (request_.is_stored) drop_idle_options(request_);
   // A file with a seed keeps the faults that it had before there was this option.
   if (chosen->contains("seed") && !request_.clock_skew.is_given() && std::ranges::contains(request_.nemesis(), "clock"))
     request_.clock_skew.set("random");

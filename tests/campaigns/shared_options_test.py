@@ -54,12 +54,20 @@ class SharedOptions(AsAUser):
             self.write('c.toml', CAMPAIGN.format(option='', matrix=matrix + '"none"'))
             self.expect('faultline campaign c.toml --dry-run', 64, 'c.toml:10:.*mvcc setting fault-interval')
 
-    def test_a_hunt_takes_a_clock_skew_only_if_it_may_inject_the_default_faults(self):
+    def test_a_hunt_takes_a_clock_skew_only_if_it_makes_a_run_with_the_default_faults(self):
         hunt = 'name = "h"\nhunt.target = "r"\nbudget.total = "5m"\n[targets.r]\ntarget = "raft"\nclock-skew = "10s"\n'
         self.write('h.toml', hunt)
         self.sh('faultline campaign h.toml --dry-run')
         self.write('h.toml', hunt + 'without = "clock"\n')
         self.expect('faultline campaign h.toml --dry-run', 64, '--clock-skew has no effect')
+        self.write('h.toml', hunt.replace('5m', '1m'))
+        self.expect('faultline campaign h.toml --dry-run', 64, '--clock-skew has no effect')
+
+    def test_a_hunt_without_the_workload_mvcc_refuses_its_options(self):
+        for option in ('--mvcc stalls=off', '--avoid watch-missed-event'):
+            self.expect(f'faultline hunt --target raft --workload register --budget 1s {option}', 64, 'requires the workload mvcc')
+        self.write('h.toml', 'name = "h"\nhunt.target = "r"\ntargets.r = { target = "raft", mvcc = "stalls=off" }\n')
+        self.sh('faultline campaign h.toml --dry-run')
 
     def test_a_preset_that_only_another_target_can_play_is_refused(self):
         both = CAMPAIGN.format(option='[targets.running]\nendpoints = ["http://127.0.0.1:1"]', matrix='nemesis = "preset:kill"')

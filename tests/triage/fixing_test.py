@@ -36,6 +36,14 @@ class Fixing(WithStore):
         self.write('found/run.toml', 'clock-skew = "10s"\nkeep-going = true\n' + self.read('found/run.toml'))
         self.expect('faultline replay found --confirm --tries 1', 1, 'recurred')
 
+    def test_an_unused_option_is_refused_in_an_edited_run_and_by_each_kind_of_replay(self):
+        self.fail_with((0.1, 0.1, PAUSE))
+        for replay in ('', '--confirm'):
+            for key in ('ttl=3s', 'clock-skew=1s', 'upgrade-to=/bin/true'):
+                self.expect(f'faultline replay found {replay} --set {key}', 64, '--' + key.split('=')[0])
+        self.write('found/run.toml', self.read('found/run.toml').replace('ttl = "10s"', 'ttl = "3s"'))
+        self.expect('faultline run found/run.toml', 64, '--ttl requires')
+
     def test_confirming_before_the_fix_measures_the_rate(self):
         self.bundle_crash(0, 0)
         self.sh('faultline replay finding --confirm', 1)

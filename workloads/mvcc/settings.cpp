@@ -225,7 +225,7 @@ std::map<std::string, std::string> idle_settings(const std::vector<std::string>&
       {"snapshot-count", run.starts_server, "needs a built-in target on this machine"},
       {"batch-limit catch-up-entries progress-interval", run.starts_etcd, "needs --target etcd on this machine"},
       {"election-timeout", run.starts_server || run.has_faults, "needs a built-in target on this machine, or faults"},
-      {"fault-interval", run.has_random_faults, "needs random faults, so neither --preset nor --schedule"},
+      {"fault-interval", run.has_random_faults, "needs faults that come from neither --preset nor --schedule"},
       {"compact-newest physical",
        settings.compaction > Duration() || !(is_pinned("compaction") || settings.others_write),
        "has no effect, since no client compacts in this run"},

@@ -136,7 +136,7 @@ int run_and_print(Request asked, Console& console, const Schedule* schedule, con
   asked.seed.set(asked.seed.maybe().value_or(random_seed()));
   const auto prepared = prepare(asked, schedule, console);
   if (!prepared && prepared.error().kind == ErrorKind::bad_input && !asked.arguments.empty())
-    console.note("the options of " + harmless_line(asked.arguments.front()) + " count as given");
+    console.note("an option named below may be a key of " + harmless_line(asked.arguments.front()));
   if (!prepared) return fail(prepared.error(), console);
   const runner::RunConfig& config = prepared.value().config;
   for (const auto& [name, error] : config.unused_options) console.note("ignored: " + error.message);

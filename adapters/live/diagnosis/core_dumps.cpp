@@ -42,7 +42,7 @@ Result<void> set_core_limit(pid_t pid, rlim_t bytes) {
 // A core of a process with a sanitizer would span terabytes of shadow memory, and the sanitizer prints a stack itself.
 bool has_shadow_memory(pid_t pid) {
   constexpr std::uint64_t most_pages = std::uint64_t{1} << 28;
-  return std::strtoull(read_proc("/proc/" + std::to_string(pid) + "/statm").c_str(), nullptr, 10) > most_pages;
+  return std::strtoull(read_proc(proc_path(pid, "statm")).c_str(), nullptr, 10) > most_pages;
 }
 
 }  // namespace

@@ -82,7 +82,7 @@ std::optional<std::string> Callers::text(pid_t thread, std::uint64_t address) {
 
 Descriptor Callers::base(pid_t thread, int number) {
   if (number != AT_FDCWD) return descriptor(thread, number);
-  return Descriptor(::open(("/proc/" + std::to_string(thread) + "/cwd").c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  return Descriptor(::open(proc_path(thread, "cwd").c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
 }
 
 std::string path_of(int descriptor) {

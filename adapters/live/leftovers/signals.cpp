@@ -17,8 +17,7 @@ bool belongs_to(const ProcessFamily& family, pid_t pid) {
     ancestor = read_stat(ancestor).value_or(ProcessStat()).parent;
   }
   return !family.mark.empty() &&
-         ('\0' + read_proc("/proc/" + std::to_string(pid) + "/environ")).find('\0' + family.mark + '\0') !=
-             std::string::npos;
+         ('\0' + read_proc(proc_path(pid, "environ"))).find('\0' + family.mark + '\0') != std::string::npos;
 }
 
 }  // namespace

@@ -60,7 +60,7 @@ fs::path parent_of_cgroups() {
 
 // The cgroup of a process below the root that we use.
 fs::path cgroup_of(pid_t process) {
-  std::istringstream lines(read_proc("/proc/" + std::to_string(process) + "/cgroup"));
+  std::istringstream lines(read_proc(proc_path(process, "cgroup")));
   for (std::string line; std::getline(lines, line);) {
     const std::size_t names = line.find(':'), path = line.find(':', names + 1);
     if (path == std::string::npos) continue;

@@ -73,7 +73,7 @@ bool holds_port(pid_t pid, const Endpoint& endpoint) {
 }
 
 std::string process_text(pid_t pid) {
-  const std::string name = read_proc("/proc/" + std::to_string(pid) + "/comm");
+  const std::string name = read_proc(proc_path(pid, "comm"));
   return "process " + std::to_string(pid) + " (" + escape_controls(name.substr(0, name.find('\n'))) + ")";
 }
 

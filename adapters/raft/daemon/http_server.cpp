@@ -10,11 +10,12 @@
 #include <boost/beast/http/string_body.hpp>
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <optional>
 #include <utility>
 #include <vector>
+
+#include "adapters/raft/gateway/writer.hpp"
 
 namespace faultline::raft::daemon {
 
@@ -35,16 +36,9 @@ constexpr auto accept_pause = std::chrono::milliseconds(100);  // after an accep
 std::string_view text_of(boost::string_view view) { return {view.data(), view.size()}; }
 std::string_view reason(int status) { return text_of(http::obsolete_reason(static_cast<http::status>(status))); }
 
-template <class Number>
-void append_number(std::string& out, Number number, int base = 10) {
-  char digits[24];
-  const auto [end, error] = std::to_chars(digits, digits + sizeof digits, number, base);
-  out.append(digits, end);
-}
-
 void append_head(std::string& out, int status, std::string_view content_type) {
   out += "HTTP/1.1 ";
-  append_number(out, status);
+  gateway::append_number(out, status);
   out += ' ';
   out += reason(status);
   out += "\r\nContent-Type: ";
@@ -222,11 +216,11 @@ void Connection::reply(std::uint64_t exchange, const OutgoingReply& reply) {
   append_head(pending_, reply.status, reply.content_type);
   if (reply.applied_index != 0) {
     pending_ += "\r\nX-Raft-Applied-Index: ";
-    append_number(pending_, reply.applied_index);
+    gateway::append_number(pending_, reply.applied_index);
   }
   if (!keep_alive_) pending_ += "\r\nConnection: close";
   pending_ += "\r\nContent-Length: ";
-  append_number(pending_, reply.body.size());
+  gateway::append_number(pending_, reply.body.size());
   pending_ += "\r\n\r\n";
   if (!is_head_) pending_ += reply.body;
   finish();
@@ -242,7 +236,7 @@ void Connection::begin_stream(std::uint64_t exchange, int status, std::string_vi
 void Connection::send_lines(std::uint64_t exchange, std::string_view lines) {
   if (!is_current(exchange) || lines.empty()) return;
   if (backlog() > server_->options.stream_backlog_max) return drop();
-  append_number(pending_, lines.size(), 16);
+  gateway::append_number(pending_, lines.size(), 16);
   pending_ += "\r\n";
   pending_ += lines;
   pending_ += "\r\n";

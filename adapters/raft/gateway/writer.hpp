@@ -20,9 +20,9 @@ inline void append_json_bytes(std::string& out, std::string_view bytes) {
 }
 
 template <class Number>
-void append_number(std::string& out, Number number) {
+void append_number(std::string& out, Number number, int base = 10) {
   char digits[24];
-  const auto [end, error] = std::to_chars(digits, digits + sizeof digits, number);
+  const auto [end, error] = std::to_chars(digits, digits + sizeof digits, number, base);
   out.append(digits, end);
 }
 

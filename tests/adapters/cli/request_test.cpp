@@ -15,9 +15,9 @@ class RequestTest : public testing::Test {
   Result<Request> parse(const std::vector<std::string>& words, std::string_view verb = "run") {
     return Request::parse(*find_verb(verb), words);
   }
-  std::string file(std::string_view text) {
-    std::ofstream(folder_ / "test.toml") << text;
-    return (folder_ / "test.toml").string();
+  std::string file(std::string_view text, const char* name = "test.toml") {
+    std::ofstream(folder_ / name) << text;
+    return (folder_ / name).string();
   }
   void SetUp() override {
     std::string pattern = (std::filesystem::temp_directory_path() / "faultline-settings-XXXXXX").string();
@@ -46,8 +46,8 @@ TEST(Request, HasAFieldForEachRowOfTheTables) {
 
 TEST_F(RequestTest, AStoredRunLosesALeaseTimeThatHadNoEffect) {
   std::ofstream(folder_ / "history.jsonl") << "";
-  EXPECT_FALSE(parse({file("workload = 'register'\nttl = '3s'\n")}).value().ttl.is_given());
-  EXPECT_EQ(parse({file("workload = 'lease'\nttl = '3s'\n")}).value().ttl(), std::chrono::seconds(3));
+  EXPECT_FALSE(parse({file("workload = 'register'\nttl = '3s'\n", "run.toml")}).value().ttl.is_given());
+  EXPECT_EQ(parse({file("workload = 'lease'\nttl = '3s'\n", "run.toml")}).value().ttl(), std::chrono::seconds(3));
 }
 
 TEST_F(RequestTest, AFlagOfAFileTakesTheWordsOfTheCommandLine) {

@@ -18,8 +18,7 @@ Result<void> write_trial_files(const Reproducer& reproducer, const fs::path& dir
   fs::create_directories(directory, ignored);
   cli::Request options = reproducer.request();
   if (!options.endpoints.is_given()) options.schedule.set(runner::given_schedule_file);
-  // The run has taken place with these options, whether it has used them or not. Those of --set are new.
-  options.ignore_unused.set(options.keys_of_set.empty());
+  options.ignore_unused.set(true);  // The run has taken place with these options, whether it has used them or not.
   options.out.set(directory / "runs");
   const std::string schedule = to_json(to_value(reproducer.schedule())) + "\n";
   if (auto written = write_file(directory / runner::given_schedule_file, schedule); !written) return written;

@@ -28,7 +28,7 @@ constexpr auto look_again = std::chrono::milliseconds(20);
 
 // Its command line, words joined by blanks.
 std::string command_line(pid_t pid) {
-  std::string text = read_proc("/proc/" + std::to_string(pid) + "/cmdline");
+  std::string text = read_proc(proc_path(pid, "cmdline"));
   std::replace(text.begin(), text.end(), '\0', ' ');
   return text;
 }
@@ -72,7 +72,7 @@ bool Deployment::listens(pid_t pid) const {
 std::vector<ProcessIdentity> Deployment::find() const {
   std::erase_if(found_, [](const ProcessIdentity& process) { return !is_alive(process); });
   const auto is_daemon = [&](pid_t pid) {
-    return read_proc("/proc/" + std::to_string(pid) + "/environ")
+    return read_proc(proc_path(pid, "environ"))
                    .find(std::string(deployment_variable) + "=" + deployment_.mark + '\0') != std::string::npos ||
            listens(pid);
   };

@@ -78,7 +78,7 @@ std::vector<std::string> delicate_actions_of(const runner::RunConfig& config) {
 Result<campaign::HuntOffer> offer_of(campaign::Matrix& matrix, const SavedFindings& regressions, Console& console) {
   const campaign::Subject& target = matrix.targets[matrix.hunt->target];
   if (target.simulated) return Error::bad_input("a hunt requires a live target", "use `faultline sim --preset hunt`");
-  campaign::RunSpec run = run_without_faults(matrix);
+  const campaign::RunSpec run = run_without_faults(matrix);
   const auto asked = settings_of(matrix, run);
   const auto config = asked ? resolve(asked.value(), console) : asked.error();
   if (!config) return config.error();
@@ -91,15 +91,18 @@ Result<campaign::HuntOffer> offer_of(campaign::Matrix& matrix, const SavedFindin
   offer.longest_failover = runner::longest_failover(system);
   offer.recovery_limit = system.recovery_limit;
   offer.usual_nodes = system.nodes;
-  std::vector<ConfiguredRun> runs{{run, config.value()}};
+  std::vector<ConfiguredRun> runs;
   for (const std::string& workload : offer.workloads) {
-    run = {.target = run.target, .options = campaign::HuntPlanner::sampled_options(matrix, workload)};
-    const auto fine = possible(matrix, run, console);
+    campaign::RunSpec sampled{.target = run.target,
+                              .options = campaign::HuntPlanner::sampled_options(matrix, workload)};
+    sampled.options.insert(target.options.begin(), target.options.end());  // so that those it lacks count as unused
+    const auto fine = possible(matrix, sampled, console);
     if (!fine) return fine.error();
-    runs.emplace_back(run, fine.value().value_or(runner::RunConfig()));
+    runs.emplace_back(sampled, fine.value().value_or(runner::RunConfig()));
   }
+  runs.emplace_back(run, config.value());
   // The run with the usual faults, which is not among these, may use --clock-skew.
-  if (campaign::allows_default_faults(target.options, offer))
+  if (campaign::run_with_skew(matrix, offer))
     runs.push_back({{.target = run.target, .options = {{"clock-skew", ""}}}, {}});
   if (const auto unused = option_unused_by_all(matrix, runs)) return unused->error;
   std::vector<runner::RunConfig> with_given_faults{with_named_faults(matrix, config.value())};

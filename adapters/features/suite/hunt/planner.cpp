@@ -45,17 +45,6 @@ Options run_of_one_group(const Matrix& matrix, const std::string& workload, cons
   return fixed_run(matrix, workload, faults);
 }
 
-// Neither episodes nor most patterns touch a clock, so a whole night could pass without skew. The default faults of a run
-// have the skew that the system must survive, and do without it where the machine cannot skew.
-std::optional<Options> run_with_skew(const Matrix& matrix, const HuntOffer& offer) {
-  const auto lacks_leases = [](const std::string& name) {
-    return name != "mvcc" && name != "lease" && !name.ends_with("lock");
-  };
-  const auto workload = std::ranges::find_if(offer.workloads, lacks_leases);
-  if (workload == offer.workloads.end() || offer.most_episodes || matrix.budget.total < minutes(3)) return std::nullopt;
-  return options_for(matrix, ChildRun::fixed_faults, *workload, {{"time-limit", "20s"}});
-}
-
 // The workloads in which a write depends on the value of its key, as far as they fit into a tenth of the budget.
 std::vector<std::string> contended_workloads(const Matrix& matrix, const HuntOffer& offer) {
   constexpr Duration budget_for_each = std::chrono::seconds(50);
@@ -102,9 +91,19 @@ bool allows_group(const Options& given, const HuntOffer& offer, const std::strin
 
 }  // namespace
 
-bool allows_default_faults(const Options& given, const HuntOffer& offer) {
+// Neither episodes nor most patterns touch a clock, so a whole night could pass without skew. The default faults of a run
+// have the skew that the system must survive, and do without it where the machine cannot skew.
+std::optional<Options> run_with_skew(const Matrix& matrix, const HuntOffer& offer) {
+  const Options& given = matrix.targets[matrix.hunt->target].options;
   const auto allows = [&](const std::string& group) { return allows_group(given, offer, group); };
-  return !given.contains("nemesis") && std::ranges::all_of(split("partition,kill,pause,clock", ','), allows);
+  if (given.contains("nemesis") || !std::ranges::all_of(split("partition,kill,pause,clock", ','), allows))
+    return std::nullopt;
+  const auto lacks_leases = [](const std::string& name) {
+    return name != "mvcc" && name != "lease" && !name.ends_with("lock");
+  };
+  const auto workload = std::ranges::find_if(offer.workloads, lacks_leases);
+  if (workload == offer.workloads.end() || offer.most_episodes || matrix.budget.total < minutes(3)) return std::nullopt;
+  return options_for(matrix, ChildRun::fixed_faults, *workload, {{"time-limit", "20s"}});
 }
 
 HuntPlanner::HuntPlanner(const Matrix& matrix, HuntState& state, const FindingTally& tally, HuntOffer offer)
@@ -123,8 +122,7 @@ HuntPlanner::HuntPlanner(const Matrix& matrix, HuntState& state, const FindingTa
   if (owed_groups_.size() == 1) owed_groups_.clear();  // every run has it alone
   for (const auto& [name, options] : offer_.regressions) first_runs_.emplace_back("regression " + name, options);
   first_runs_.emplace_back(usual_stage, usual_options());
-  if (const auto skewed = allows_default_faults(given, offer_) ? run_with_skew(matrix, offer_) : std::nullopt)
-    first_runs_.emplace_back("the default faults", *skewed);
+  if (const auto skewed = run_with_skew(matrix, offer_)) first_runs_.emplace_back("the default faults", *skewed);
   for (const std::string& workload : contended_workloads(matrix, offer_)) {
     first_runs_.emplace_back(contention_stage,
                              fixed_run(matrix, workload, {{"nemesis", "none"}, {"keys", "1"}, {"time-limit", "3s"}}));

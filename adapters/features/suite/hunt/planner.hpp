@@ -45,8 +45,8 @@ struct PlannedRun {
   Duration lasts{};                      // if the planner has chosen it
 };
 
-// Whether a hunt with these options may make a run with the default faults of `faultline run`.
-bool allows_default_faults(const Options& given, const HuntOffer& offer);
+// The options of the hunt's run with the default faults of `faultline run`, if it makes one.
+std::optional<Options> run_with_skew(const Matrix& matrix, const HuntOffer& offer);
 
 class HuntPlanner {
  public:

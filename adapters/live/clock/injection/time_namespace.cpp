@@ -32,7 +32,7 @@ std::optional<OffsetsFromHost> offsets_from_host(pid_t pid) {
   const auto wanted = namespace_link(pid, "time");
   for (int i = 0; i < most_ancestors && pid > 0; ++i, pid = std::atoi(status_field(pid, "PPid").c_str())) {
     if (namespace_link(pid, "time_for_children") != wanted) continue;
-    std::istringstream fields(read_proc("/proc/" + std::to_string(pid) + "/timens_offsets"));
+    std::istringstream fields(read_proc(proc_path(pid, "timens_offsets")));
     const auto next = [&] {
       std::string name;
       std::int64_t seconds = 0, nanoseconds = 0;

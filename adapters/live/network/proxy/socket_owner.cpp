@@ -125,7 +125,7 @@ std::vector<LoopbackSocket> sockets_at(const std::vector<std::uint16_t>& ports) 
 
 bool owns_socket(pid_t pid, std::uint64_t inode) {
   const std::string wanted = "socket:[" + std::to_string(inode) + "]";
-  const std::unique_ptr<DIR, int (*)(DIR*)> stream(::opendir(("/proc/" + std::to_string(pid) + "/fd").c_str()),
+  const std::unique_ptr<DIR, int (*)(DIR*)> stream(::opendir(proc_path(pid, "fd").c_str()),
                                                    [](DIR* d) { return ::closedir(d); });
   while (stream) {
     const dirent* entry = ::readdir(stream.get());

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "adapters/cli/commands.hpp"
+#include "adapters/configure/resolve.hpp"
 #include "adapters/features/campaign/triage/confirmation.hpp"
 #include "adapters/features/campaign/triage/finding_file.hpp"
 #include "adapters/features/guest/kernel.hpp"
@@ -123,6 +124,16 @@ Result<Reproducer> read_failed(const fs::path& source, const Request& request) {
   return read;
 }
 
+// Trials leave out unused options. Any other error is theirs to report.
+std::optional<Error> unused_key_of(const Reproducer& reproducer, Console& console) {
+  if (reproducer.run.keys_of_set.empty()) return std::nullopt;
+  const Schedule schedule = reproducer.schedule();
+  const auto config =
+      resolve(reproducer.request().including({reproducer.run.ignore_unused.with(true)}), console, &schedule);
+  if (!config || config.value().unused_options.empty()) return std::nullopt;
+  return config.value().unused_options.front().second;
+}
+
 // All files are read before anything runs.
 Result<std::vector<TestedFinding>> plan_confirmations(const Request& request, Console& console) {
   std::vector<fs::path> sources{request.arguments[0]};
@@ -136,6 +147,7 @@ Result<std::vector<TestedFinding>> plan_confirmations(const Request& request, Co
     auto read = read_failed(source, request);
     const auto has_changed = read ? choose_tested_system(read.value().run, source, request, console) : read.error();
     if (!has_changed) return has_changed.error();
+    if (const auto unused = unused_key_of(read.value(), console)) return *unused;
     confirmations.push_back({source, std::move(read).value(), has_changed.value()});
     if (request.bisect() && confirmations.back().reproducer.rate.recurred == 0)
       return Error::bad_input(source.string() + ": this finding never recurred, so no commit could be shown to be good",
