@@ -1,4 +1,6 @@
 // The stage that decides what the clients do, and for how long.
+#include <faultline/checker.hpp>
+
 #include <fmt/format.h>
 
 #include "supplies.hpp"

@@ -9,6 +9,7 @@
 #include <variant>
 
 #include "history/base/parse_number.hpp"
+#include "history/base/phrases.hpp"
 #include "history/base/unknown_word.hpp"
 
 namespace faultline {
@@ -91,13 +92,6 @@ constexpr AvoidableFinding avoidable[] = {
     {"progress-before-start", "progress=off notify=off"},
     {"progress-overtaken", "create-after-progress=off"},
 };
-
-std::vector<std::string_view> words_in(std::string_view text) {
-  std::vector<std::string_view> words;
-  for (std::size_t at = 0; at < text.size(); at += words.back().size() + 1)
-    words.push_back(text.substr(at, text.find(' ', at) - at));
-  return words;
-}
 
 // Each returns what it expected, or nothing if the text is such a value.
 std::string read_setting(bool& value, const Setting&, std::string_view text) {
@@ -183,12 +177,12 @@ Result<MvccSettings> sample_mvcc_settings(const MvccChoices& choices) {
       .others_write = choices.is_shared, .others_compact = choices.is_shared, .is_etcd = choices.is_etcd};
   const Rng rng = Rng(choices.seed).fork("mvcc settings");
   for (const Setting& row : all_settings) {
-    const std::vector<std::string_view> words = words_in(row.sampled);
+    const std::vector<std::string> words = split(row.sampled, ' ');
     const auto sampled = apply_pin(settings, fmt::format("{}={}", row.name, rng.fork(row.name).pick(words)));
     FL_ASSERT(sampled.ok());
   }
   if (choices.may_be_heavy && rng.fork("heavy").chance(0.2)) {
-    for (const std::string_view pin : words_in(heavy_pins)) {
+    for (const std::string& pin : split(heavy_pins, ' ')) {
       const auto applied = apply_pin(settings, pin);
       FL_ASSERT(applied.ok());
     }
@@ -207,7 +201,7 @@ Result<MvccSettings> sample_mvcc_settings(const MvccChoices& choices) {
   const auto constraints = constraints_of(choices);
   if (!constraints) return constraints.error();
   for (const Constraint& constraint : constraints.value()) {
-    for (const std::string_view pin : words_in(constraint.pins)) {
+    for (const std::string& pin : split(constraint.pins, ' ')) {
       const auto own = pinned.find(apply_pin(settings, pin).value());
       if (own != pinned.end() && own->second != pin)
         return Error::bad_input(fmt::format("mvcc setting {} {}", own->second, constraint.reason), constraint.remedy);
@@ -236,7 +230,7 @@ std::map<std::string, std::string> idle_settings(const std::vector<std::string>&
   const std::vector<std::string> values = pins_of(settings);
   std::map<std::string, std::string> idle;
   for (const auto& [names, is_met, reason] : needs) {
-    for (const std::string_view name : words_in(names)) {
+    for (const std::string& name : split(names, ' ')) {
       if (!is_met && is_pinned(name) && !std::ranges::contains(values, fmt::format("{}=off", name)))
         idle.emplace(name, reason);
     }

@@ -4,6 +4,8 @@
 #include <faultline/etcd/access.hpp>
 #include <faultline/etcd/client_gate.hpp>
 
+#include "adapters/features/deployment/members/running_target.hpp"
+
 namespace faultline::etcd {
 
 // `route` is called for each request. Nothing is written while the gate is closed. `prefix` is that of the KeyPlan.
