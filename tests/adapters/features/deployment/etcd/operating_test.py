@@ -72,7 +72,7 @@ class Cluster(RunningEtcd):
         self.assertEqual(self.sh('test ! -e touched; for n in 1 3; do members ctl $n get --prefix faultline/; done'), '')
 
     def test_real_a_member_is_followed_to_its_new_address(self):
-        self.write('move', 'echo "<moving>"; members stop 3; sleep 1; sed s/.13/.23/ hosts >new; cat new >hosts; members start 3')
+        self.write('move', 'echo "<moving>"; members stop 3; sleep 2; sed s/.13/.23/ hosts >new; cat new >hosts; members start 3')
         self.expect(f'{ALL} --max-outage 30s --quiet-for 2s -- sh move', 0, r'\| <moving>.* effect: .*broken connections to m3')
         self.assertRegex(self.read('runs/latest/report.html'), '(?s)Outages of each member.*m3')
         self.assertEqual(self.read('runs/latest/nodes/command/output.log'), '<moving>\n')
