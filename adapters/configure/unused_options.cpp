@@ -53,8 +53,8 @@ std::vector<Advice> advice_for_options(const Request& asked) {
        "name the next version with --upgrade-to and allow the fault upgrade, or remove it"},
       {{asked.protocol, asked.skip_hashkv}, "applies only to etcd, and to raftd's JSON gateway", "remove it"},
       {{asked.gomaxprocs},
-       "applies only to a server that faultline starts, that may be written in Go, and whose description does not set "
-       "GOMAXPROCS"},
+       "applies only to etcd and your own servers, if faultline starts them and no description sets GOMAXPROCS",
+       "remove it"},
       {{asked.max_clock_drift},
        "applies only to a raftd that faultline starts with --reads lease",
        "remove it; a description has the key max-clock-drift"},
