@@ -1,5 +1,5 @@
-// The fields with which a client marks a complete, successful reply from which it could read no value. Its operation is
-// `fail` or `info` as usual, since the reply says nothing that a model could check.
+// The marks that a client leaves on an operation whose reply says nothing that a model could check. The operation is
+// `fail` or `info` as usual. The two fields are for a complete, successful reply from which no value could be read.
 #pragma once
 
 namespace faultline {
@@ -9,7 +9,7 @@ inline constexpr const char* damaged_reply_field = "damaged_reply";
 // The reply may be a refusal that the description does not name, so the run cannot pass. The field has the remedy.
 inline constexpr const char* unclear_reply_field = "unclear_reply";
 
-// The class and the cause of that finding.
-inline constexpr const char* damaged_reply_class = "damaged-reply";
+// The error of a compare-and-set whose client has read another value, and so has not sent it.
+inline constexpr const char* unsent_cas_error = "not sent: a read found another value";
 
 }  // namespace faultline

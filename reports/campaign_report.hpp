@@ -14,9 +14,11 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
+#include <faultline/command.hpp>
 #include <faultline/finding.hpp>
 #include <faultline/goals.hpp>
 #include <faultline/properties.hpp>
@@ -28,7 +30,16 @@ struct CampaignCell {
   std::string target, workload, nemesis;
   bool simulated = false, canary = false;
   std::size_t runs = 0, valid = 0, violated = 0, known = 0, unknown = 0, broken = 0, not_run = 0;
-  std::size_t idle = 0;  // valid, but none of their faults had an effect
+  std::size_t idle = 0;        // valid, but none of their faults had an effect
+  std::size_t unexpected = 0;  // of a canary: the violated runs with a finding that it does not expect
+};
+
+// The circumstances of some runs of one cell: those that a night has tested, or those in which a finding appeared.
+struct Conditions {
+  std::string target, workload, mix;  // Without a workload, any will do.
+  // Kinds of faults, NAME=VALUE from the lists of the matrix, and test=NAME. Versions up to 0.9 stored only the mix.
+  std::optional<std::set<std::string>> parts = {};
+  std::size_t runs = 0;
 };
 
 enum class FindingState : std::uint8_t {
@@ -41,7 +52,9 @@ enum class FindingState : std::uint8_t {
 // All failing runs of one target that have the same cause.
 struct CampaignFinding {
   std::string id;  // short, the same every time
-  std::string target, workload, anomaly, shape;
+  std::string target, workload;
+  Finding example;    // from its first run. It follows a skew only if all its runs do.
+  std::string shape;  // see Record; of a finding of the nodes, its signature
   FindingState state = FindingState::fresh;
   bool flaky = false;                // of a live target, and not in every run: a simulated run fails always or never
   std::size_t failed = 0, runs = 0;  // failing runs, of all runs that could have shown it
@@ -49,17 +62,17 @@ struct CampaignFinding {
   std::string since;                                  // the first campaign it was seen in, if that is an earlier one
   std::vector<std::string> mixes;                     // the faults under which it was seen
   std::string why, until;                             // of a known one
-  std::string sentence, story, repro;                 // of its smallest run; story: one numbered sentence a line
+  std::string story;                                  // of its smallest run: one numbered sentence a line
+  Command repeat, repeat_shrunk;                      // Their paths are relative to the result's directory.
   std::string shrunk;                                 // "1 decision, 3 nodes"; empty if it was not
   std::string page;                                   // relative path of its smallest run's report; empty if not kept
   std::string first_failing;                          // the first version that fails; empty if none were named
   std::vector<std::string> run_ids;                   // in order, at most 20
-  bool is_of_nodes = false;                           // its shape is the signature of a Finding
-  std::string cause = {};                             // empty if only runs of version 0.1 showed it
   std::vector<std::string> classes = {};              // all that it appeared as
   std::vector<std::string> former_ids = {};           // see identity.hpp
   std::map<std::string, std::string> run_pages = {};  // the relative paths of the reports that were kept, by run
-  std::string system_option = {};  // " --system FILE", which makes a replay test the user's current system
+  std::vector<Conditions> needs = {};                 // A night that has met one of these has tested it.
+  std::string canary = {};                            // the name of the canary whose runs had it, if no others did
 
   // Only a hunt fills these in.
   std::vector<std::string> common_faults = {};    // the kinds that all its runs had; `runs` counts runs with them
@@ -72,7 +85,6 @@ struct CampaignFinding {
   std::vector<std::string> tests = {};  // of the Raft suite, which have met it
   // Its cause is accepted, but not in these tests. The runs of the other tests are a known finding with another id.
   bool is_regression = false;
-  bool follows_skew = false;  // in each of its runs
 
   // Not zero: it was seen before, but not in so many campaigns since then that could have shown it. It is fresh again.
   std::size_t clean_nights = 0;
@@ -94,11 +106,11 @@ struct CampaignBehaviour {
 // A Markdown table.
 std::string render_behaviours(const std::vector<CampaignBehaviour>& behaviours);
 
-// What was known, was seen last time or is listed, and is not seen any more although its cells ran.
+// A finding that tonight lacks, and that the last night which tested it had.
 struct CampaignGone {
-  std::string id, target, workload, anomaly, last_seen;
-  std::string cause = {};
-  std::size_t runs = 0;  // in which it was not seen
+  Finding example;
+  std::string target, workload, last_seen;
+  std::size_t runs = 0;  // that could have shown it tonight
 };
 struct CampaignKnownUnseen {
   std::string target, workload, anomaly, until, why;
@@ -177,7 +189,7 @@ struct CampaignReport {
   std::vector<CampaignCell> cells;
   std::vector<CampaignFinding> findings;  // worst first
   std::vector<CampaignCanary> canaries;
-  std::vector<CampaignGone> gone;
+  std::vector<CampaignGone> gone, not_retested;  // The latter have no runs.
   std::vector<CampaignKnownUnseen> known_unseen;
   std::vector<CampaignNight> nights;  // earlier ones, oldest first
   CampaignCoverage coverage;
@@ -187,7 +199,7 @@ struct CampaignReport {
   std::vector<std::string> unwritten;       // pages that could not be written, with the reason
   bool going_on = false;                    // more runs will be added; planted bugs may still be found
   std::map<std::string, std::string> versions = {};  // of the systems tested, by target
-  std::string folder = {};                           // the whole path of the page's folder, as commands name it
+  std::string folder = {};                           // of the result, as it is named from the working directory
   std::optional<HuntSummary> hunt = {};
   std::vector<CampaignGoals> tested = {};
   // Failures of nodes that are no findings, by cause. An excuse can hide a bug, so one run of each is kept.
@@ -202,7 +214,9 @@ struct CampaignReport {
   std::optional<Comparison> comparison = {};           // if there is an earlier night
   // By target and id: how many of Raft's messages have met each situation. Reports show these instead of a hunt's.
   std::map<std::string, std::map<std::string, std::uint64_t>> raft_situations = {};
-  std::size_t applying_tests = 0;  // of the Raft suite, to this system
+  std::size_t applying_tests = 0;           // of the Raft suite, to this system
+  std::vector<Conditions> conditions = {};  // of its runs with a verdict, by cell
+  std::string called_as = "faultline";      // the first word of its commands
 };
 
 struct CampaignCounts {

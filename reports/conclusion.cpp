@@ -5,12 +5,13 @@
 
 namespace faultline {
 
-Conclusion::Conclusion(const ReportInput& concluded)
+Conclusion::Conclusion(const ReportInput& concluded, reports::Commands shown)
     : input(concluded),
       findings(reports::findings(input)),
       checks(reports::run_properties(input, findings)),
       headline(faultline::headline(input)),
-      sentence(reports::first_sentence(input, findings)) {}
+      sentence(reports::first_sentence(input, findings)),
+      commands(std::move(shown)) {}
 
 std::string contradiction(const ReportInput& input) { return Conclusion(input).sentence; }
 RunOutcome outcome_of(const ReportInput& input) { return outcome_of(Conclusion(input)); }

@@ -3,13 +3,16 @@
 
 #include <faultline/report.hpp>
 
+#include "commands.hpp"
 #include "reports/outcome.hpp"
 
 namespace faultline {
 
 struct Conclusion {
   // REQUIRES: the input outlives it, and does not change meanwhile.
-  explicit Conclusion(const ReportInput& concluded);
+  explicit Conclusion(const ReportInput& concluded)
+      : Conclusion(concluded, reports::commands_from_anywhere(concluded)) {}
+  Conclusion(const ReportInput& concluded, reports::Commands shown);
   // NOLINTNEXTLINE(google-explicit-constructor): Most parts of a report need only the input.
   operator const ReportInput&() const { return input; }
 
@@ -17,6 +20,7 @@ struct Conclusion {
   const std::vector<Finding> findings;  // see reports::findings()
   const std::vector<Property> checks;   // empty unless it is of a live run
   const std::string headline, sentence;
+  const reports::Commands commands;
 };
 
 // The installed functions of these names conclude their input, and call these.

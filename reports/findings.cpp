@@ -6,6 +6,7 @@
 #include "causes/clock_skews.hpp"
 #include "causes/symptoms.hpp"
 #include "checker/wrong_reads.hpp"
+#include "history/unreadable_reply.hpp"
 #include "reports/causes.hpp"
 #include "run/member_notes.hpp"
 #include "story.hpp"
@@ -69,6 +70,8 @@ std::vector<Finding> findings_of_history(const ReportInput& input) {
                                  .anomaly = &anomaly,
                                  .cause = reported_cause(anomaly)});
     }
+    if (const auto bug = input.known_bugs.find(same->cause); bug != input.known_bugs.end())
+      same->known_bug = bug->second;
     ++same->count;
     note_wrong_answer(*same, *input.history, anomaly);
   }
@@ -138,6 +141,7 @@ std::vector<Finding> findings(const ReportInput& input) {
     Finding& finding = found.emplace_back(seen);
     finding.sentence = spoken(seen.sentence);
     finding.origin = seen.is_of_nodes() ? Origin::nodes : Origin::simulator;
+    if (seen.is_of_program()) finding.origin = Origin::program;
     finding.cause = reported_cause(seen);
   }
   found = with_clock_skews_named(input, with_symptoms_marked(*input.history, std::move(found)));
@@ -162,8 +166,8 @@ std::string unrefused_cas_hint(const History& history) {
   for (OperationIndex o = 0; o < history.operation_count(); ++o) {
     if (history.functions()[history.operation_function(o)] != "cas") continue;
     const Value& error = history.operation_extra(o, "error");
-    const bool is_unsent = error.is_string() && error.as_text().starts_with("not sent: a read");
-    if (error == Value("precondition-failed") || error == Value("conflict") || is_unsent) return {};
+    if (error == Value("precondition-failed") || error == Value("conflict") || error == Value(unsent_cas_error))
+      return {};
     succeeded += history.outcome(o) == Outcome::ok ? 1 : 0;
   }
   if (succeeded < beyond_chance) return {};

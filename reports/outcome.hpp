@@ -1,6 +1,6 @@
 // RunOutcome: the one result of a run or check, live or simulated, and the one rule that makes an exit code of it. Pure.
 //
-// render_verdict_json() writes it, as part of verdict.json; read_outcome() reads it back.
+// render_verdict_json() writes it, as part of verdict.json; StoredRun reads it back.
 #pragma once
 
 #include <optional>
@@ -31,9 +31,6 @@ int exit_code(const RunOutcome& outcome);
 
 // Its findings point to no anomaly, so it outlives the input.
 RunOutcome outcome_of(const ReportInput& input);
-// From a verdict.json of any version, or from what `--json` printed. Findings lack their evidence. Text that
-// is no such object gives a harness error.
-RunOutcome read_outcome(std::string_view verdict_json);
 
 // Keeps the findings with this cause, class or CLASS:SIGNATURE. Bad input if there is none; it names those that there are.
 Result<void> keep_findings_named(RunOutcome& outcome, std::string_view name);

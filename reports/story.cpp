@@ -1,25 +1,22 @@
 #include "story.hpp"
 
-#include <faultline/system_event.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <iterator>
-#include <map>
-#include <set>
 
 #include "checker/consistency.hpp"
 #include "checker/verdict_worth.hpp"
 #include "finding_title.hpp"
 #include "history/base/phrases.hpp"
+#include "history/finding_classes.hpp"
 #include "history/notes/raft/raft_rules.hpp"
 #include "isolation.hpp"
 #include "properties/deployment_words.hpp"
 #include "properties/program_properties.hpp"
 #include "properties/property_list.hpp"
-#include "reports/outcome.hpp"
 #include "run/faults.hpp"
 #include "run/goal_list.hpp"
 #include "run/member_notes.hpp"
@@ -42,9 +39,6 @@ std::string_view built_in_model(const ReportInput& input) {
 }
 // Of a simulated system that is judged by its invariants alone.
 bool has_no_clients(const ReportInput& input) { return built_in_model(input) == "none"; }
-bool is_of_library(const ReportInput& input) {
-  return input.test_command || (input.verdict && input.verdict->custom_model);
-}
 
 // "The search stopped at the time limit (30 s; raise it with --time-limit)".
 std::string stop_text(const ReportInput& input) {
@@ -127,8 +121,9 @@ std::string judged_sentence(const ReportInput& input, const std::vector<Finding>
   if (std::string unmet = unmet_sentence(input); !unmet.empty()) return unmet;
   if (const auto open = undecided_properties(input); !open.empty() && input.verdict->kind == VerdictKind::valid) {
     const Property& first = open.front();
-    return fmt::format("There is no finding, but “{}” was not tested: {}.", outside(first.claim),
-                       without_full_stop(spoken(first.doubt.empty() ? first.lack : first.doubt)));
+    return fmt::format(
+        "There is no finding, but “{}” was not tested: {}.", outside(first.claim),
+        without_full_stop(spoken(first.doubt.empty() ? first.lack + remedy_text(first.remedy) : first.doubt)));
   }
   return input.verdict->kind == VerdictKind::valid ? valid_sentence(input) : unknown_sentence(input);
 }
@@ -173,6 +168,10 @@ bool broke(const ReportInput& input) { return input.ending == Ending::harness_fa
 bool unchecked(const ReportInput& input) { return input.ending == Ending::not_checked_yet || !input.verdict; }
 
 }  // namespace
+
+bool is_of_library(const ReportInput& input) {
+  return input.test_command || (input.verdict && input.verdict->custom_model);
+}
 
 bool is_empty(const ReportInput& input) {
   if (has_no_clients(input)) return false;
@@ -223,18 +222,10 @@ std::string headline_of(const ReportInput& input, const Finding& finding) {
 }
 
 std::string node_headline(const Finding& finding) {
-  if (finding.is_of_program()) return "✗ Property broken";
   if (finding.detector == broken_rule_class) return "✗ " + broken_rule_title(finding.signature);
-  constexpr std::pair<std::string_view, const char*> headlines[] = {
-      {"crashed", "✗ Node crashed"},          {"no-restart", "✗ Node did not restart"},
-      {"logged", "✗ Fatal error in a log"},   {"lost-write", "✗ Writes were lost"},
-      {"diverged", "✗ Replicas diverged"},    {"invariant", "✗ Raft invariant broken"},
-      {"asserted", "✗ Assertion failed"},     {"damaged-reply", "✗ Damaged reply"},
-      {"stalled", "✗ Did not recover"},       {"revision", "✗ Revisions conflict"},
-      {"no-failover", "✗ No failover"},       {"outage", "✗ Outage too long"},
-      {"voters", "✗ Wrong number of voters"}, {"crash-loop", "✗ Member in a crash loop"}};
-  const auto found = std::ranges::find(headlines, finding.detector, [](const auto& row) { return row.first; });
-  return found != std::end(headlines) ? found->second : "✗ " + capitalised(outside(finding.detector));
+  const FindingClass* row = find_class(finding.detector);
+  return "✗ " +
+         (row != nullptr && row->is_observed() ? std::string(row->headline) : capitalised(outside(finding.detector)));
 }
 
 std::string rule_advice(const RuleViolation* violation) {
@@ -249,17 +240,8 @@ std::string advice_line(const Finding& finding) {
 }
 
 std::string evidence_title(const Finding& finding) {
-  if (finding.detector == broken_rule_class) return "The message";
-  if (finding.is_of_program()) return "The operations that the program names";
-  if (finding.detector == "stalled") return "Last answer to each probe";
-  if (finding.detector == "voters") return "The members before and after";
-  if (finding.detector == "crash-loop") return "When it was found down";
-  if (finding.detector == "outage") return "The longest outage of each member";
-  if (finding.detector == "no-failover") return "Last answer to a write";
-  if (finding.detector == "lost-write") return "The first lost " + outside(finding.signature);
-  if (finding.detector == "invariant") return "Answers to the status probe";
-  if (finding.detector == "diverged" || finding.detector == "revision") return "What the nodes answered";
-  if (finding.detector == "asserted") return "What it reported";
+  const FindingClass* row = find_class(finding.detector);
+  if (row != nullptr && !row->evidence_title.empty()) return std::string(row->evidence_title);
   return finding.nodes.empty() ? "Log" : "Log of " + outside(finding.nodes.front(), 80);
 }
 
@@ -422,66 +404,12 @@ std::string history_file(const ReportInput& input) {
   return input.run && input.source.empty() ? input.run->directory + "/history.jsonl" : input.source;
 }
 
-namespace {
-
-std::string from_anywhere(const ReportInput& input, std::string_view file) {
-  if (input.folder.empty() || file.starts_with('/')) return std::string(file);
-  while (file.starts_with("./")) file.remove_prefix(2);
-  return input.folder + "/" + std::string(file);
-}
-
-}  // namespace
-
-std::string run_folder(const ReportInput& input) { return input.run ? from_anywhere(input, input.run->directory) : ""; }
-
 std::vector<Qualification> qualifications(const ReportInput& input) {
   std::vector<Qualification> list;
   for (const std::string& text : input.rewritings) list.push_back({"input", text});
   for (const std::string& text : input.unchecked) list.push_back({"not checked", text});
   if (!input.verdict || input.verdict->kind != VerdictKind::valid) return list;
   for (const std::string& text : input.verdict->unchecked) list.push_back({"not checked", text});
-  return list;
-}
-
-std::vector<Command> commands(const ReportInput& input) {
-  std::vector<Command> list;
-  if (!input.test_command.value_or("").empty())
-    list.push_back({spoken(*input.test_command), "runs the test again: its threads may interleave differently"});
-  if (is_of_library(input)) return list;
-  const auto on = [&input](std::string_view verb, const std::string& file) {
-    return fmt::format("{} {} {}", input.program, verb, shell_word(from_anywhere(input, file)));
-  };
-  if (input.run) {
-    const std::string repeat =
-        input.run->repeat.empty() ? on("replay", input.run->directory) : spoken(input.run->repeat);
-    const char* const live_note = is_deployment(input) ? "a live system may behave differently"
-                                                       : "same schedule only: a live system may behave differently";
-    list.push_back({repeat, input.run->exact_repeat ? "exact: repeats every step" : live_note});
-  }
-  const bool unjudged = unchecked(input);
-  if (input.run && unjudged) list.push_back({on("report", input.run->directory), "checks the recorded history"});
-  const std::string model =
-      input.verdict && !input.verdict->model.empty() ? " --model " + shell_word(input.verdict->model) : std::string();
-  const std::string options = input.model_options.empty() ? std::string() : " " + spoken(input.model_options);
-  const bool shrunk = leading_anomaly(input) != nullptr && !minimal_file(input).empty();
-  if (shrunk) {
-    list.push_back({on("check", minimal_file(input)) + model + options, "exit 1"});
-  } else if (leading_node_finding(input) != nullptr) {
-    if (input.run && !input.run->nemesis.empty())
-      list.push_back({on("shrink", input.run->directory) + " --faults", "finds the faults that it needs"});
-    list.push_back({on("check", history_file(input)) + model + options, "exit 1"});
-  } else if (!went_unnoticed(input) && (!input.run || !unjudged)) {
-    const VerdictKind kind = unjudged ? VerdictKind::unknown : history_verdict(input);
-    const int code = exit_code(
-        OutcomeFlags{.has_finding = kind == VerdictKind::invalid, .is_undecided = kind == VerdictKind::unknown});
-    list.push_back({on("check", history_file(input)) + model + options, unjudged ? "" : fmt::format("exit {}", code)});
-  }
-  const bool decided = !unjudged && !went_unnoticed(input) && input.verdict->kind != VerdictKind::unknown;
-  if (decided && !has_only_properties(input) && !certificate_file(input).empty()) {
-    list.push_back({on("verify", history_file(input)) + " " + shell_word(from_anywhere(input, certificate_file(input))),
-                    "by independent code"});
-  }
-  for (Command& command : list) command.line = spoken(command.line);
   return list;
 }
 

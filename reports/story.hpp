@@ -55,6 +55,8 @@ std::string counters_text(const ReportInput& input);
 // "not linearizable; sequentially consistent"; empty if nobody has asked.
 std::string still_holding(const ReportInput& input);
 
+// Whether a program has made the check through the library.
+bool is_of_library(const ReportInput& input);
 // Whether the history holds no operation although the system has clients.
 bool is_empty(const ReportInput& input);
 std::string without_full_stop(std::string text);
@@ -111,15 +113,6 @@ std::string report_file(const ReportInput& input);
 std::string minimal_file(const ReportInput& input);
 std::string certificate_file(const ReportInput& input);
 std::string history_file(const ReportInput& input);
-std::string run_folder(const ReportInput& input);  // as commands name it
-
-struct Command {
-  std::string line;  // ready for a POSIX shell
-  std::string note;  // "exit 1", "same schedule only"
-};
-// Repeat the run, check the counterexample, verify the certificate: those that make sense here, best first. Empty
-// only for a check through the library, whose model and history no command has.
-std::vector<Command> commands(const ReportInput& input);
 
 // Something that a reader has to know to weigh the verdict.
 struct Qualification {

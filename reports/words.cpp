@@ -7,12 +7,13 @@
 
 #include <algorithm>
 #include <array>
-#include <cmath>
 #include <utility>
 
+#include "history/base/lower_case.hpp"
 #include "history/base/phrases.hpp"
 #include "history/client_names.hpp"
 #include "history/difference.hpp"
+#include "history/finding_classes.hpp"
 #include "history/mvcc/operations.hpp"
 
 namespace faultline::reports {
@@ -264,23 +265,9 @@ std::string fitted(std::string_view text, std::size_t room) {
 }
 
 std::string class_text(std::string_view name) {
-  constexpr std::pair<std::string_view, const char*> detectors[] = {{"I:ES", "two leaders in one term"},
-                                                                    {"I:LA", "a leader rewrote its log"},
-                                                                    {"I:LM", "logs do not match"},
-                                                                    {"I:LC", "a leader lacks a committed entry"},
-                                                                    {"I:SMS", "nodes committed different entries"},
-                                                                    {"I:MON", "a term, vote or commit index went back"},
-                                                                    {"I:D", "replicas are in different states"},
-                                                                    {"I:RD", "a node answered from old data"},
-                                                                    {"I:AP", "an answer contradicts the log"},
-                                                                    {"I:CFG", "members were changed unsafely"},
-                                                                    {"I:CQ", "committed without a majority"},
-                                                                    {"I:FS", "a node mishandled its files"},
-                                                                    {"L", "did not converge"},
-                                                                    {"H", "no legal order"}};
-  for (const auto& [detector, words] : detectors) {
-    if (detector == name) return words;
-  }
+  if (name == "H") return "no legal order";
+  if (const FindingClass* row = find_class(name); row != nullptr && row->part == FindingClass::Part::simulator)
+    return lower_case(row->title.substr(0, 1)) + std::string(row->title.substr(1));
   return name.starts_with("I:") ? outside(name.substr(2)) + " is violated"
                                 : outside(name.substr(name.starts_with("H:") ? 2 : 0));
 }

@@ -11,7 +11,7 @@ std::unique_ptr<live::Target> make_etcd_target(live::TargetOptions options);
 // See revision_violations().
 std::vector<SystemEvent> check_revisions(const History& history, std::string_view reads);
 // See TargetRow. A bug matches only if one of the versions lacks its fix.
-std::string with_known_bug(const live::Symptom& symptom, std::string_view versions);
+live::MatchedBug match_known_bug(const live::Symptom& symptom, std::string_view versions);
 
 // Of the workloads that can be said in etcd's JSON gateway.
 inline constexpr std::string_view gateway_models =
@@ -34,7 +34,7 @@ inline constexpr live::TargetRow row{.facts = {.name = "etcd",
                                      .start = make_etcd_target,
                                      .check_replies = check_revisions,
                                      .counters = log_counters,
-                                     .with_known_bug = with_known_bug,
+                                     .match_known_bug = match_known_bug,
                                      .wall_clock_note = "times neither Raft nor leases in etcd"};
 
 }  // namespace faultline::etcd

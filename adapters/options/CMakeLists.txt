@@ -3,7 +3,7 @@ faultline_room(secrets EXPORTED LIGHT SANITIZED DIR ../live/secrets DEPENDS hist
                PRIVATE fmt::fmt $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 
 # The table of options, and the request that a command line or a file makes of them. Of the targets it knows the facts alone.
-faultline_room(options EXPORTED LIGHT SANITIZED DEPENDS checker workloads nemesis platform secrets PRIVATE fmt::fmt tomlplusplus::tomlplusplus)
+faultline_room(options EXPORTED LIGHT SANITIZED DEPENDS checker workloads nemesis platform secrets reports PRIVATE fmt::fmt tomlplusplus::tomlplusplus)
 target_include_directories(faultline_options PRIVATE ../live)
 include(RequestFields.cmake)
 faultline_request_fields(faultline_options)

@@ -16,6 +16,7 @@
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/toml_text.hpp"
+#include "adapters/run/results/stored_run.hpp"
 #include "command_line.hpp"
 #include "history/base/read_bytes.hpp"
 #include "history/base/sha256.hpp"
@@ -24,7 +25,6 @@
 #include "secret_options.hpp"
 #include "shipped.hpp"
 #include "suggestions.hpp"
-#include "units.hpp"
 
 namespace faultline::cli {
 
@@ -55,8 +55,7 @@ void upgrade_options_of_run(toml::table& options) {
 // The verdict of a run has the hash of its run.toml.
 bool differs_from_verdict(const std::filesystem::path& file) {
   const std::string hash = hexadecimal(sha256(read_bytes(file).value_or("")));
-  const auto verdict = parse_json(read_bytes(file.parent_path() / "verdict.json").value_or(""));
-  const Value artefacts = verdict ? verdict.value().get("artefacts") : Value();
+  const Value artefacts = runner::StoredRun(file.parent_path()).verdict().get("artefacts");
   return artefacts.is_list() && std::ranges::any_of(artefacts.as_list(), [&](const Value& artefact) {
            return artefact.get("file") == Value("run.toml") && artefact.get("sha256") != Value(hash);
          });

@@ -119,6 +119,21 @@ Result<void> check_shrunk_run(const fs::path& run, const std::vector<fs::path>& 
 
 }  // namespace
 
+bool holds_results(const fs::path& directory) {
+  return std::ranges::any_of(std::array{"results.jsonl", "suite.json", unfinished_suite_file},
+                             [&](const char* name) { return is_present(directory / name); });
+}
+
+std::string index_page_above(const fs::path& run) {
+  std::error_code ignored;
+  std::string link = "../";
+  for (fs::path at = fs::canonical(run, ignored); at.has_relative_path(); at = at.parent_path(), link += "../") {
+    const bool holds_runs = at.filename() == "runs" || at.filename() == "findings";
+    if (holds_runs && holds_results(at.parent_path())) return link + "index.html";
+  }
+  return {};
+}
+
 // The link leads to NAME/20270108T071735Z, perhaps with a suffix.
 bool may_replace_latest(const fs::path& runs) {
   std::error_code is_no_link;

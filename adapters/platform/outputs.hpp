@@ -36,6 +36,11 @@ Result<void> check_output(const std::filesystem::path& path, Output kind,
 // Whether the name `latest` in this directory is free, or the link to a run.
 bool may_replace_latest(const std::filesystem::path& runs);
 
+// Whether a campaign, hunt or suite has begun to write its results there.
+bool holds_results(const std::filesystem::path& directory);
+// The relative path of the page of those results that hold this run or bundle. Empty if there are none.
+std::string index_page_above(const std::filesystem::path& run);
+
 // A suite has this file from its start until it writes its result.
 inline constexpr const char* unfinished_suite_file = "unfinished-suite";
 

@@ -35,15 +35,17 @@ void remember_call(const char* program) {
   if (program != nullptr && *program != '\0') ::setenv(variable, program, 0);
 }
 
-std::string called_as() {
+std::string program_as_called() {
   const char* program = std::getenv(variable);
-  return program == nullptr || *program == '\0' ? "faultline" : shell_word(shortest(program));
+  return program == nullptr || *program == '\0' ? "faultline" : shortest(program);
 }
+
+std::string called_as() { return shell_word(program_as_called()); }
 
 std::string whole_path(const std::filesystem::path& file) {
   std::error_code error;
   const std::filesystem::path whole = std::filesystem::weakly_canonical(std::filesystem::absolute(file, error), error);
-  return shell_word((error ? file : whole).string());
+  return (error ? file : whole).string();
 }
 
 std::string path_from_here(const std::filesystem::path& file) {
@@ -55,7 +57,7 @@ std::string path_from_here(const std::filesystem::path& file) {
 }
 
 std::string command_on(std::string_view verb, const std::filesystem::path& file) {
-  return called_as() + " " + std::string(verb) + " " + whole_path(file);
+  return called_as() + " " + std::string(verb) + " " + shell_word(whole_path(file));
 }
 
 std::string harmless_line(std::string_view text) {

@@ -13,10 +13,12 @@ namespace faultline::inline platform {
 // Told once, by main, with its first word. What the launcher or the process that started this one says of itself comes first: it is what
 // the user typed.
 void remember_call(const char* program);
-// "faultline", "./faultline"; as a word of the shell.
+// "faultline", "./faultline"
+std::string program_as_called();
+// The same as a word of the shell.
 std::string called_as();
 
-// As a word of the shell. Not through runs/latest, which means another run tomorrow.
+// Not through runs/latest, which means another run tomorrow.
 std::string whole_path(const std::filesystem::path& file);
 // Relative if the file is below the working directory, so that it means the same in another checkout; else absolute.
 std::string path_from_here(const std::filesystem::path& file);

@@ -65,7 +65,10 @@ void connect(RunLoop& loop, LiveRun& run, const RunParts& parts, Journal& journa
   loop.options.on_event = [&](const Event& event) {
     const Instant now = clock.now();
     for (const auto& part : parts) part->see(event, now);
-    return journal.append(event, now);
+    const auto appended = journal.append(event, now);
+    // A note may be a finding, or the fault that excuses one. Neither may be lost if the run is killed.
+    if (appended && event.process < 0) (void)journal.flush(now).ok();
+    return appended;
   };
   loop.options.notes = [&] {
     std::vector<Event> notes;

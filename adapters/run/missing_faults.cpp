@@ -54,7 +54,11 @@ Result<void> machine_can_inject(const RunConfig& config, const std::string& grou
 }
 
 TestGoal missing_fault(const std::string& group, const Error& reason) {
-  return {.area = TestGoal::Area::fault, .name = group, .reason = in_one_sentence(reason), .is_missing_fault = true};
+  return {.area = TestGoal::Area::fault,
+          .name = group,
+          .reason = in_one_sentence(reason),
+          .is_missing_fault = true,
+          .id = TestGoal::Id::fault};
 }
 
 Result<void> refuse_missing_faults(const RunConfig& config) {

@@ -10,6 +10,7 @@
 
 #include "explain/classes/classify.hpp"
 #include "history/difference.hpp"
+#include "history/finding_classes.hpp"
 #include "models/words.hpp"
 #include "original.hpp"
 #include "recording.hpp"
@@ -280,7 +281,7 @@ class Explainer {
       return;
     }
     anomaly_.is_culprit_certain = false;
-    anomaly_.name = "no-legal-order";
+    anomaly_.name = ClassName("no-legal-order");
     if (!prefix_known_) {
       const Item& last = last_returned();
       anomaly_.culprit = last.operation;

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "history/finding_classes.hpp"
 #include "history/mvcc/operations.hpp"
 
 namespace faultline::mvcc {
@@ -76,6 +77,7 @@ inline constexpr std::array<std::string_view, 29> rule_names{"refused-write-appl
                                                              "progress-went-back",
                                                              "no-legal-log"};
 static_assert(rule_names.size() == static_cast<std::size_t>(Rule::no_legal_log) + 1);
+static_assert(std::ranges::all_of(rule_names, find_class));
 
 constexpr std::string_view name_of(Rule rule) {
   if (rule == Rule::progress_overtaken_below_start) rule = Rule::progress_overtaken;

@@ -6,6 +6,7 @@
 
 #include <faultline/text.hpp>
 
+#include "history/finding_classes.hpp"
 #include "judge.hpp"
 
 namespace faultline::txn {
@@ -57,13 +58,13 @@ class Indexer {
     if (!error_) error_ = reader_.error_at(txn, problem, std::move(remedy));
   }
 
-  void found(std::string_view anomaly, Id key, std::initializer_list<Id> transactions,
+  void found(ClassName anomaly, Id key, std::initializer_list<Id> transactions,
              std::string_view level = "read-committed") {
     for (const LevelProof& known : index_.anomalies) {
-      if (known.refutation->anomaly == anomaly) return;
+      if (known.refutation->anomaly == anomaly.text) return;
     }
     index_.anomalies.push_back(
-        {std::string(level), Refutation{std::string(anomaly), reader_.value_of(index_.keys[key].token), transactions}});
+        {std::string(level), Refutation{anomaly, reader_.value_of(index_.keys[key].token), transactions}});
   }
 
   void begin(Id txn) {

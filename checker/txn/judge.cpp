@@ -8,17 +8,18 @@
 
 #include "checker/verdict_worth.hpp"
 #include "demands.hpp"
+#include "history/finding_classes.hpp"
 #include "history/read/mapping/inferences.hpp"
 #include "telling.hpp"
 
 namespace faultline::txn {
 namespace {
 
-std::string_view name_for_knowledge(const Level& level) {
-  if (level.rule == Level::atomic) return level.timing == Level::any ? "fractured-read" : "missed-write";
+ClassName name_for_knowledge(const Level& level) {
+  if (level.rule == Level::atomic) return level.timing == Level::any ? ClassName("fractured-read") : "missed-write";
   if (level.rule == Level::causal) return "causality-violation";
-  return std::array{"missed-own-write", "non-monotonic-read", "reordered-writes",
-                    "write-behind-read"}[level.rule - Level::read_your_writes];
+  return std::array<ClassName, 4>{"missed-own-write", "non-monotonic-read", "reordered-writes",
+                                  "write-behind-read"}[level.rule - Level::read_your_writes];
 }
 
 // Adya's name for the cycles, and the weakest level that they are known to refute.
@@ -26,7 +27,7 @@ LevelProof classified(Cycles cycles, const Level& tried) {
   if (const Dependency& edge = cycles[0][0]; edge.kind == Dependency::known && edge.from == edge.to) {
     // A client read a write of its own before it made it.
     return {std::string(tried.name),
-            Refutation{std::string(name_for_knowledge(tried)), edge.key, {edge.witnesses.front(), edge.to}}};
+            Refutation{name_for_knowledge(tried), edge.key, {edge.witnesses.front(), edge.to}}};
   }
   std::array<std::size_t, 6> most{};  // of each kind, in one cycle
   bool has_adjacent_rw = false, rests_on_isolation = cycles.size() > 1;
@@ -40,19 +41,18 @@ LevelProof classified(Cycles cycles, const Level& tried) {
     }
   }
   if (most[Dependency::known] > 0)
-    return {std::string(tried.name),
-            Refutation{.anomaly = std::string(name_for_knowledge(tried)), .cycles = std::move(cycles)}};
+    return {std::string(tried.name), Refutation{.anomaly = name_for_knowledge(tried), .cycles = std::move(cycles)}};
   const Level::Timing timing = most[Dependency::real_time] > 0 ? Level::strict
                                : most[Dependency::session] > 0 ? Level::session
                                                                : Level::any;
   const Level::Rule rule = has_adjacent_rw      ? Level::serial
                            : rests_on_isolation ? Level::snapshot
                                                 : std::min(tried.rule, Level::committed);
-  std::string name = has_adjacent_rw             ? "G2-item"
-                     : most[Dependency::rw] > 1  ? "G-nonadjacent"
-                     : most[Dependency::rw] == 1 ? "G-single"
-                     : most[Dependency::wr] > 0  ? "G1c"
-                                                 : "G0";
+  std::string name = has_adjacent_rw             ? ClassName("G2-item")
+                     : most[Dependency::rw] > 1  ? ClassName("G-nonadjacent")
+                     : most[Dependency::rw] == 1 ? ClassName("G-single")
+                     : most[Dependency::wr] > 0  ? ClassName("G1c")
+                                                 : ClassName("G0");
   name += std::array{"", "-process", "-realtime"}[timing];
   const auto level =
       std::ranges::find_if(levels(), [&](const Level& one) { return one.rule == rule && one.timing == timing; });

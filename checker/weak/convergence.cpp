@@ -2,13 +2,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
-#include <set>
 #include <unordered_map>
 
 #include <faultline/text.hpp>
 
 #include "history/client_names.hpp"
+#include "history/finding_classes.hpp"
 #include "subset_sums.hpp"
 #include "updates.hpp"
 #include "weak.hpp"
@@ -78,15 +77,15 @@ class ObjectCheck {
   Finding note_read(OperationIndex read, const Value& value) {
     const auto found = numbers_.find(value);
     Element* its = found == numbers_.end() ? nullptr : &elements_[found->second].second;
-    if (its == nullptr || !its->added) return Refutation{"unwritten-read", value, {read}};
-    if (*its->added > history_.completed(read)) return Refutation{"future-read", value, {read}};
-    if (std::exchange(its->last_read, read) == read) return Refutation{"duplicate-elements", value, {read}};
+    if (its == nullptr || !its->added) return Refutation{ClassName("unwritten-read"), value, {read}};
+    if (*its->added > history_.completed(read)) return Refutation{ClassName("future-read"), value, {read}};
+    if (std::exchange(its->last_read, read) == read) return Refutation{ClassName("duplicate-elements"), value, {read}};
     its->owed -= std::min<std::size_t>(its->owed, 1);
     return std::nullopt;
   }
 
   static Refutation lost(const Value& element, OperationIndex read, OperationIndex update) {
-    return {"lost-write", element, update == none ? std::vector{read} : std::vector{read, update}};
+    return {ClassName("lost-write"), element, update == none ? std::vector{read} : std::vector{read, update}};
   }
 
   std::vector<bool> members(OperationIndex read) const {
@@ -141,7 +140,8 @@ class ObjectCheck {
         if (!is_lost && is_member[i] == first[i]) continue;
         if (is_settled && is_lost)
           return lost(value, read, is_member[i] ? its.acknowledged_remove : its.acknowledged_add);
-        if (is_settled && !its.is_indeterminate) return Refutation{"divergence", value, {read, finals[0].operation}};
+        if (is_settled && !its.is_indeterminate)
+          return Refutation{ClassName("divergence"), value, {read, finals[0].operation}};
         doubt_ = not_converged;
       }
     }
@@ -156,7 +156,7 @@ class ObjectCheck {
         if (is_stopped()) return std::nullopt;
         begun.add(next->value.as_integer());
       }
-      if (!begun.may_contain(updates_.count(read))) return Refutation{"unwritten-read", {}, {read}};
+      if (!begun.may_contain(updates_.count(read))) return Refutation{ClassName("unwritten-read"), {}, {read}};
     }
     std::int64_t acknowledged = 0;
     for (const Updates::Update& update : object_.updates)

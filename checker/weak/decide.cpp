@@ -1,6 +1,7 @@
 // With the sources of all reads known, a level is one of transactions. Where values repeat, sources are tried.
 #include <algorithm>
 
+#include "history/finding_classes.hpp"
 #include "txn/judge.hpp"
 #include "weak.hpp"
 
@@ -9,7 +10,7 @@ namespace {
 
 using Proofs = std::vector<LevelProof>;
 
-Proofs refuted(std::string_view level, const char* anomaly, std::vector<OperationIndex> operations) {
+Proofs refuted(std::string_view level, ClassName anomaly, std::vector<OperationIndex> operations) {
   return {{std::string(level), Refutation{.anomaly = anomaly, .transactions = std::move(operations)}}};
 }
 

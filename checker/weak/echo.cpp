@@ -3,6 +3,7 @@
 
 #include <faultline/text.hpp>
 
+#include "history/finding_classes.hpp"
 #include "input_error.hpp"
 #include "weak.hpp"
 
@@ -39,7 +40,7 @@ Result<Decision> decide_echo(const History& history) {
     const std::string exchange =
         fmt::format("sent {} and got {}", clip(echo.input.to_string(), 60), clip(payload.to_string(), 60));
     decision = {VerdictKind::invalid, "A reply differs from its request: " + client_did(history, o, exchange) + ".",
-                Refutation{"wrong-echo", {}, {o}}};
+                Refutation{ClassName("wrong-echo"), {}, {o}}};
   }
   return decision;
 }

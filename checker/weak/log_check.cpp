@@ -6,6 +6,7 @@
 
 #include <faultline/text.hpp>
 
+#include "history/finding_classes.hpp"
 #include "log.hpp"
 
 namespace faultline::weak {
@@ -65,7 +66,7 @@ class PartitionCheck {
   }
 
   // The last citation is that of the wrong answer.
-  [[nodiscard]] Decision refuted(const char* anomaly, std::string_view opening,
+  [[nodiscard]] Decision refuted(ClassName anomaly, std::string_view opening,
                                  std::initializer_list<Citation> citations) const {
     Refutation wrong{anomaly, key_};
     std::set<Value> messages;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 
+#include "history/finding_classes.hpp"
 #include "weak.hpp"
 
 namespace faultline::weak {
@@ -74,11 +75,13 @@ class RegularCheck {
   }
 
   [[nodiscard]] Refutation refutation(OperationIndex read) const {
-    if (replaced_by_.contains(read)) return {.anomaly = "stale-read", .transactions = {read, replaced_by_.at(read)}};
+    if (replaced_by_.contains(read))
+      return {.anomaly = ClassName("stale-read"), .transactions = {read, replaced_by_.at(read)}};
     const auto& writes = accesses_.candidates(read);
-    if (writes.empty()) return {.anomaly = "unwritten-read", .transactions = {read}};
-    if (history_.invoked(writes[0]) > accesses_.end(read)) return {.anomaly = "future-read", .transactions = {read}};
-    return {.anomaly = "unwritten-read", .transactions = {read, writes[0]}};
+    if (writes.empty()) return {.anomaly = ClassName("unwritten-read"), .transactions = {read}};
+    if (history_.invoked(writes[0]) > accesses_.end(read))
+      return {.anomaly = ClassName("future-read"), .transactions = {read}};
+    return {.anomaly = ClassName("unwritten-read"), .transactions = {read, writes[0]}};
   }
 
   const Accesses& accesses_;

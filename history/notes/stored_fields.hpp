@@ -14,8 +14,6 @@
 #include <faultline/value.hpp>
 
 #include <algorithm>
-#include <optional>
-#include <span>
 #include <string>
 
 #include "history/value_parts.hpp"
@@ -89,11 +87,17 @@ class FieldWriter {
   void if_set(std::string_view name, const T& field) {
     if constexpr (StoredEnumeration<T>) {
       if (static_cast<int>(field.value) != 0) (*this)(name, field);
+    } else if constexpr (StoredOptional<T>) {
+      if (field) (*this)(name, field);
     } else if constexpr (StoredList<T>) {
       if (!field.empty()) (*this)(name, field);
     } else if (field != T()) {
       (*this)(name, field);
     }
+  }
+
+  void if_set(std::string_view name, Instant time) {
+    if (time != no_time) (*this)(name, time);
   }
 
   // Adds the fields that the record lists.

@@ -53,13 +53,13 @@ void write_finding_facts(HtmlWriter& html, const CampaignReport& report, const C
   for (const std::string& mix : finding.mixes) mixes.push_back(mix_text(report, mix));
   html.open("dl", {{"class", "config"}});
   add("id", finding.id);
-  add("cause", cause_text(finding.cause, finding.anomaly));
+  add("cause", cause_text(finding.example.cause, finding.example.detector));
   add("seen", rate_text(finding));
   add("faults", finding.schedule);
   add("target", finding.target);
   add("workload", finding.workload);
   add(report.hunt ? "found with" : "under", join(mixes, "; "));
-  add(finding.is_of_nodes ? "signature" : "smallest scenario", finding.shape);
+  add(finding.example.is_of_nodes() ? "signature" : "smallest scenario", finding.shape);
   add("shrunk", finding.shrunk);
   add("tests", with_commas(finding.tests));
   add("first seen", finding.since);
@@ -77,7 +77,7 @@ std::string circumstances_of(const CampaignReport& report, const CampaignFinding
     sentences.emplace_back(
         "This cause is known, but is not expected in these tests, which kept failing when repeated.");
   for (const std::string& cause : finding.only_with) {
-    if (cause != finding.cause)
+    if (cause != finding.example.cause)
       sentences.push_back("Seen only together with this failure of a node: " + outside(cause) + ".");
   }
   return join(sentences, " ");
@@ -137,10 +137,11 @@ void write_finding_card(HtmlWriter& html, const CampaignReport& report, const Ca
                         const CampaignExtras& extras) {
   const std::string target = has_several_targets(report) ? " · " + outside(finding.target) : "";
   write_card(html, {finding_title(finding) + target, tone_of(finding), anchor_of(finding)}, [&](HtmlWriter& card) {
-    card.value_element("p", {{"class", "lead"}}, spoken(finding.sentence));
+    card.value_element("p", {{"class", "lead"}}, spoken(finding.example.sentence));
     card.value_element("p", {{"class", "advice"}}, circumstances_of(report, finding));
     draw_steps_of_finding(card, finding, extras);
-    write_repeat_command(card, finding.repro, report.folder);
+    write_repeat_command(card, report.called_as, finding.repeat, report.folder);
+    write_repeat_command(card, report.called_as, finding.repeat_shrunk, report.folder, "with the fewest faults");
     write_finding_folds(card, report, finding, extras);
   });
 }
@@ -150,7 +151,7 @@ void write_other_finding_links(HtmlWriter& html, const CampaignReport& report) {
   const std::vector<const CampaignFinding*> others = other_findings(report);
   std::vector<FindingLink> links;
   for (const CampaignFinding* finding : std::span(others).first(std::min(others.size(), most_links))) {
-    const MatchedIssue issue = matched_issue(*finding);
+    const KnownBug& issue = finding->example.known_bug;
     std::string note = status_text(*finding);
     if (!issue.name.empty()) note += ": " + outside(issue.name) + ", " + outside(issue.fix);
     if (has_several_targets(report)) note += " · " + outside(finding->target);
@@ -173,9 +174,14 @@ void write_other_finding_cards(HtmlWriter& html, const CampaignReport& report, c
 void write_unseen_findings(HtmlWriter& html, const CampaignReport& report) {
   TextTable table{{"finding", "of", "note"}};
   for (const CampaignGone& gone : report.gone) {
-    table.rows.push_back({distinct_title(gone.anomaly, gone.cause),
+    table.rows.push_back({distinct_title(gone.example.detector, gone.example.cause),
                           outside(gone.target) + " × " + outside(gone.workload),
                           "not seen in " + counted(gone.runs, "run") + "; last seen " + outside(gone.last_seen)});
+  }
+  for (const CampaignGone& gone : report.not_retested) {
+    table.rows.push_back({distinct_title(gone.example.detector, gone.example.cause),
+                          outside(gone.target) + " × " + outside(gone.workload),
+                          "not tested: no run had its faults and settings; last seen " + outside(gone.last_seen)});
   }
   for (const CampaignKnownUnseen& known : report.known_unseen) {
     table.rows.push_back({classes_text(known.anomaly),
@@ -193,8 +199,8 @@ std::vector<std::string> known_table_lines(const std::vector<CampaignFinding>& f
   for (const CampaignFinding& f : findings) {
     if (!f.why.empty() || ++count > most_drawn_findings) continue;
     lines.insert(lines.end(), {"[[known]]", line("target", f.target)});
-    lines.push_back(f.cause.empty() ? line("class", f.anomaly) : line("cause", f.cause));
-    if (f.cause.empty() && f.is_of_nodes) lines.push_back(line("signature", f.shape));
+    lines.push_back(f.example.cause.empty() ? line("class", f.example.detector) : line("cause", f.example.cause));
+    if (f.example.cause.empty() && f.example.is_of_nodes()) lines.push_back(line("signature", f.example.signature));
     if (!f.tests.empty()) lines.push_back("tests = [\"" + join(f.tests, "\", \"") + "\"]");
     lines.insert(lines.end(), {"until = YYYY-MM-DD", line("why", ""), ""});
   }

@@ -45,7 +45,7 @@ void add_goal_lines(std::vector<MarkedLine>& lines, const std::vector<Property>&
   for (const Property& check : checks) {
     for (const TestGoal& gap : check.gaps) {
       if (gap.makes_unknown() == are_required && !gap.is_missing_fault)
-        by_reason[{gap.reason, gap.scope}].push_back(gap.name);
+        by_reason[{gap.reason + remedy_text(gap.remedy), gap.scope}].push_back(gap.name);
     }
   }
   for (const auto& [key, names] : by_reason) {
@@ -69,7 +69,7 @@ void add_check_lines(std::vector<MarkedLine>& lines, const std::vector<Property>
     if (!check.doubt.empty()) {
       lines.push_back({"?", fmt::format("It is unknown {}: {}", whether_it_holds(check), spoken(check.doubt))});
     } else if (check.state() == Property::State::not_tested && check.gaps.empty()) {
-      const std::string reason = check.lack.empty() ? "" : " (" + spoken(check.lack) + ")";
+      const std::string reason = check.lack.empty() ? "" : " (" + spoken(check.lack) + remedy_text(check.remedy) + ")";
       lines.push_back({are_required ? "?" : "–", "not tested: " + whether_it_holds(check) + reason});
     }
   }
@@ -130,12 +130,15 @@ std::string state_suffix(const CampaignReport& report, const CampaignFinding& fi
 
 std::vector<std::string> account_lines(const CampaignReport& report, const CampaignFinding& finding) {
   constexpr std::size_t longest_schedule = 3 * screen_columns;
-  std::vector<std::string> lines{spoken(finding.sentence)};
+  std::vector<std::string> lines{spoken(finding.example.sentence)};
   // A long schedule is easier to follow on the page.
   if (!finding.schedule.empty() && finding.schedule.size() <= longest_schedule)
     lines.push_back("The faults: " + spoken(finding.schedule) + ".");
   lines.push_back(fmt::format("It came in {} of {} of {}{}.", finding.failed, counted(finding.runs, "run"),
                               outside(finding.target), faults_of_runs(report, finding)));
+  if (!finding.canary.empty())
+    lines.back() += fmt::format(" These are runs of \"{}\", whose `expect` does not name {}.", outside(finding.canary),
+                                outside(finding.example.detector));
   if (!finding.first_failing.empty()) lines.back() += " First failing version: " + outside(finding.first_failing) + ".";
   if (finding.state == FindingState::overdue) lines.back() += " It was accepted until " + outside(finding.until) + ".";
   return lines;
@@ -144,7 +147,7 @@ std::vector<std::string> account_lines(const CampaignReport& report, const Campa
 std::vector<MarkedLine> old_finding_lines(const CampaignReport& report) {
   std::map<std::string, std::vector<std::string>> titles_by_issue;
   for (const CampaignFinding* finding : findings_in(report, FindingGroup::matched)) {
-    const MatchedIssue issue = matched_issue(*finding);
+    const KnownBug& issue = finding->example.known_bug;
     titles_by_issue[outside(issue.name + ", " + issue.fix)].push_back(finding_title(*finding));
   }
   std::vector<MarkedLine> lines;
@@ -152,7 +155,7 @@ std::vector<MarkedLine> old_finding_lines(const CampaignReport& report) {
   for (const auto& [issue, titles] : titles_by_issue)
     lines.push_back({"✗", fmt::format("{} ({})", join(titles, ". "), issue), titles.size()});
   for (const CampaignFinding* finding : findings_in(report, FindingGroup::accepted)) {
-    const MatchedIssue issue = matched_issue(*finding);
+    const KnownBug& issue = finding->example.known_bug;
     const std::string note = issue.name.empty() ? "accepted until " + finding->until : issue.name + ", " + issue.fix;
     lines.push_back({"–", fmt::format("Known: {} ({})", finding_title(*finding), outside(note))});
   }

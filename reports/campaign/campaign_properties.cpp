@@ -58,7 +58,7 @@ std::vector<Property> campaign_properties(const CampaignReport& report) {
     if (property.is_known) property.findings.clear();
   }
   for (const CampaignFinding& one : report.findings) {
-    const Finding finding{.detector = one.anomaly, .sentence = {}, .signature = one.is_of_nodes ? one.shape : ""};
+    const Finding& finding = one.example;
     const std::string title = finding_title(one) + (one.state == FindingState::known ? " (known)" : "");
     const auto add = [&](const Finding& seen) {
       add_finding(list, seen, title);
@@ -67,7 +67,7 @@ std::vector<Property> campaign_properties(const CampaignReport& report) {
     add(finding);
     for (const Finding& symptom : one.symptoms) {
       if (symptom.origin != Origin::simulator &&
-          (property_of(symptom) != property_of(finding) || symptom.is_of_nodes() != one.is_of_nodes))
+          (property_of(symptom) != property_of(finding) || symptom.is_of_nodes() != finding.is_of_nodes()))
         add(symptom);
     }
   }

@@ -1,7 +1,6 @@
 // The result of a campaign or hunt on a terminal. It fits one screen and ends with the verdict.
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <utility>
 
 #include "campaign_lines.hpp"
@@ -18,9 +17,10 @@ namespace {
 std::string finding_in_full(const CampaignReport& report, const CampaignFinding& finding, std::size_t number,
                             const TerminalStyle& style) {
   std::vector<std::string> lines = account_lines(report, finding);
-  lines.push_back(harmless(finding.repro));
+  lines.push_back(harmless(repeat_line(report, finding)));
   if (style.verbose)
-    lines.push_back(fmt::format("cause: {} (id {})", cause_text(finding.cause, finding.anomaly), outside(finding.id)));
+    lines.push_back(fmt::format("cause: {} (id {})", cause_text(finding.example.cause, finding.example.detector),
+                                outside(finding.id)));
   const std::string_view glyph = finding.state == FindingState::known ? "–" : "✗";
   return numbered_block(number, {glyph, finding_title(finding) + state_suffix(report, finding)}, lines, style);
 }

@@ -39,9 +39,9 @@ const CampaignFinding* finding_of(const CampaignReport& report, const CampaignCe
   return nullptr;
 }
 
-JunitResult junit_failure_of(const CampaignFinding& f) {
-  return {JunitResult::Kind::failure, spoken(f.anomaly), spoken(f.sentence),
-          spoken(rate_text(f)) + "\n" + spoken(f.repro)};
+JunitResult junit_failure_of(const CampaignReport& report, const CampaignFinding& f) {
+  return {JunitResult::Kind::failure, spoken(f.example.detector), spoken(f.example.sentence),
+          spoken(rate_text(f)) + "\n" + spoken(repeat_line(report, f))};
 }
 
 JunitResult case_result(const CampaignReport& report, const CampaignCell& cell) {
@@ -49,7 +49,7 @@ JunitResult case_result(const CampaignReport& report, const CampaignCell& cell) 
   if (cell.canary) return {};
   if (cell.violated > 0) {
     const CampaignFinding* f = finding_of(report, cell);
-    if (f != nullptr) return junit_failure_of(*f);
+    if (f != nullptr) return junit_failure_of(report, *f);
     return {failure, "violation", fmt::format("{} of {} runs", cell.violated, cell.runs)};
   }
   if (cell.broken > 0) return {error, "harness", fmt::format("{} of {} runs broke", cell.broken, cell.runs)};
@@ -83,9 +83,9 @@ std::string findings_text(const CampaignReport& report) {
   std::size_t shown = 0;
   for (const CampaignFinding* finding : findings) {
     if (shown == most_summarised || text.size() > longest_markdown / 3) break;
-    text += fmt::format("\n### {} ✗ {}\n\n{}\n\n{}", ++shown,
-                        prose(finding_title(*finding) + state_suffix(report, *finding)),
-                        prose(join(account_lines(report, *finding), " ")), block(harmless(finding->repro) + "\n"));
+    text += fmt::format(
+        "\n### {} ✗ {}\n\n{}\n\n{}", ++shown, prose(finding_title(*finding) + state_suffix(report, *finding)),
+        prose(join(account_lines(report, *finding), " ")), block(harmless(repeat_line(report, *finding)) + "\n"));
   }
   if (shown < findings.size()) text += fmt::format("\nand {} more\n", findings.size() - shown);
   if (shown > 0 && !report.folder.empty())
@@ -139,7 +139,7 @@ std::string render_campaign_markdown(const CampaignReport& report) {
   if (!report.gone.empty()) {
     std::string gone = "\n### Not seen this time\n\n";
     for (const CampaignGone& g : report.gone)
-      gone += fmt::format("- {} {}: not seen in {}\n", prose(distinct_title(g.anomaly, g.cause)),
+      gone += fmt::format("- {} {}: not seen in {}\n", prose(distinct_title(g.example.detector, g.example.cause)),
                           as_prose("(" + g.target + " × " + g.workload + ")"), counted(g.runs, "run"));
     parts.push_back(gone);
   }
@@ -175,7 +175,8 @@ std::string render_campaign_junit(const CampaignReport& report) {
   // A test case has one failure, and a cell may have several findings.
   for (const CampaignFinding& f : report.findings) {
     if (f.state == FindingState::known || reported.contains(&f)) continue;
-    add_case(f.target + " × " + f.workload, cause_text(f.cause, f.anomaly), junit_failure_of(f));
+    add_case(f.target + " × " + f.workload, cause_text(f.example.cause, f.example.detector),
+             junit_failure_of(report, f));
   }
   for (const RefusedTest& test : refused_tests(report))
     add_case("the Raft suite", test.name, {failure, "refused", refusal_sentence(test)});
@@ -204,7 +205,7 @@ std::string render_campaign_annotations(const CampaignReport& report) {
   for (const FindingGroup group : {FindingGroup::unmatched, FindingGroup::matched}) {
     for (const CampaignFinding* f : findings_in(report, group)) {
       const std::string title = fmt::format("{}: {}{}", f->target, finding_title(*f), state_suffix(report, *f));
-      lines.push_back(annotation_line("error", title, f->sentence + " — " + f->repro));
+      lines.push_back(annotation_line("error", title, f->example.sentence + " — " + repeat_line(report, *f)));
     }
   }
   for (const RefusedTest& test : refused_tests(report)) lines.push_back(refusal_annotation(test));

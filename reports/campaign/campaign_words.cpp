@@ -27,19 +27,13 @@ std::string_view state_word(FindingState state) {
   FL_ASSERT(false && "unknown state");
 }
 
-// The opening "Matches NAME, FIX. " is how runs store the match, and what the `says` of [[known]] tables relies on.
-MatchedIssue matched_issue(const CampaignFinding& finding) {
-  constexpr std::string_view opening = "Matches ";
-  const std::string& text = finding.sentence;
-  const std::size_t comma = std::min(text.find(", fixed in "), text.find(", with no known fix"));
-  if (!text.starts_with(opening) || comma == std::string::npos) return {};
-  const std::size_t fix = comma + 2;
-  return {text.substr(opening.size(), comma - opening.size()), text.substr(fix, text.find(". ", fix) - fix)};
-}
-
 FindingGroup group_of(const CampaignFinding& finding) {
   if (finding.state == FindingState::known) return FindingGroup::accepted;
-  return matched_issue(finding).name.empty() ? FindingGroup::unmatched : FindingGroup::matched;
+  return finding.example.known_bug.name.empty() ? FindingGroup::unmatched : FindingGroup::matched;
+}
+
+std::string repeat_line(const CampaignReport& report, const CampaignFinding& finding) {
+  return command_line(report.called_as, finding.repeat, report.folder);
 }
 
 std::string state_text(const CampaignFinding& finding) {
@@ -108,7 +102,7 @@ std::string cell_text(const CampaignCell& cell) {
 }
 
 std::string_view cell_tone(const CampaignCell& cell) {
-  if (cell.violated > 0) return cell.canary ? "planted" : "bad";
+  if (cell.violated > 0) return cell.canary && cell.unexpected == 0 ? "planted" : "bad";
   if (cell.broken > 0) return "broken";
   if (cell.unknown > 0 || cell.not_run > 0) return "unknown";
   return cell.known > 0 ? "known" : cell.canary ? "planted" : "good";
@@ -237,7 +231,7 @@ std::string runs_phrase(const CampaignReport& report) {
   const CampaignCounts counts = campaign_counts(report);
   std::size_t meant_to_fail = 0;
   for (const CampaignCell& cell : report.cells)
-    meant_to_fail += cell.canary ? cell.runs - cell.not_run - cell.broken : 0;
+    meant_to_fail += cell.canary ? cell.runs - cell.not_run - cell.broken - cell.unexpected : 0;
   std::vector<std::string> parts;
   const auto add = [&parts](std::size_t runs, std::string_view words) {
     if (runs > 0) parts.push_back(fmt::format("{} {}", grouped(runs), words));
@@ -253,18 +247,12 @@ std::string runs_phrase(const CampaignReport& report) {
   return fmt::format("{}{}{}{}", done, counted(counts.runs, "run"), parts.empty() ? "" : ": ", fmt::join(parts, ", "));
 }
 
-// The other goals of that area are about the schedule, or about where its faults hit.
-bool is_kind_of_fault(const TestGoal& goal) {
-  const bool is_id = goal.name.find(' ') == std::string::npos && goal.name != "episodes" && goal.name != "snapshots";
-  return goal.area == TestGoal::Area::fault && (is_id || goal.name.starts_with("action "));
-}
-
 // The kinds of faults that some run asked for, and that took effect in none.
 std::set<std::string> untested_faults(const CampaignReport& report) {
   std::set<std::string> untested;
   for (const CampaignGoals& cell : report.tested) {
     for (const TestGoal& goal : cell.goals) {
-      if (is_kind_of_fault(goal) && goal.is_shown()) untested.insert(goal.name);
+      if (goal.id == TestGoal::Id::fault && goal.is_shown()) untested.insert(goal.name);
     }
   }
   // Simulated runs have no goals.
@@ -315,6 +303,7 @@ CampaignCounts campaign_counts(const CampaignReport& report) {
     counts.done += cell.runs - cell.not_run;
     counts.not_run += cell.not_run;
     counts.broken += cell.broken;
+    counts.violated += cell.unexpected;
     if (cell.canary) continue;
     counts.valid += cell.valid;
     counts.violated += cell.violated;
@@ -397,6 +386,8 @@ std::string campaign_sentence(const CampaignReport& report) {
   }
   if (!report.gone.empty())
     text += " " + counted(report.gone.size(), "earlier finding was", "earlier findings were") + " not seen.";
+  if (!report.not_retested.empty())
+    text += " " + counted(report.not_retested.size(), "earlier finding was", "earlier findings were") + " not tested.";
   if (report.hunt && report.seconds < seconds_of_short_hunt &&
       std::ranges::contains(std::array{0, 2}, campaign_exit_code(report)))
     text += " A hunt this short covers little; give it 10 min or more.";

@@ -32,16 +32,12 @@ bool has_taken_effect(const CampaignReport& report, const std::string& fault);
 std::string frequency_text(const HuntSituation& situation);
 std::string_view verdict_tone(const CampaignReport& report);  // good, bad, unknown, broken
 
-// The bug of the system's release that a finding matches. The name is empty if there is none.
-struct MatchedIssue {
-  std::string name, fix;  // "etcd issue #15220", "fixed in 3.4.25, 3.5.8"
-};
-MatchedIssue matched_issue(const CampaignFinding& finding);
-
 // Reports keep these apart. A finding that matches an issue still fails the campaign, until a [[known]] table accepts it.
 enum class FindingGroup : std::uint8_t { unmatched, matched, accepted };
 FindingGroup group_of(const CampaignFinding& finding);
 
+// The command that repeats it, as it is typed in the working directory.
+std::string repeat_line(const CampaignReport& report, const CampaignFinding& finding);
 // "new", "known issue", "still failing since 2026-11-01"
 std::string state_text(const CampaignFinding& finding);
 // What a finding is called: its cause, or else its class.

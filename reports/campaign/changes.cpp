@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "campaign_words.hpp"
 #include "finding_title.hpp"
 #include "history/base/phrases.hpp"
 #include "screen.hpp"
@@ -98,7 +97,7 @@ Changes changes_of(const CampaignReport& report) {
   for (const CampaignFinding& finding : report.findings)
     (finding.state == FindingState::fresh ? findings.fresh : findings.old).push_back(finding_title(finding));
   for (const CampaignGone& finding : report.gone)
-    findings.unseen.push_back(distinct_title(finding.anomaly, finding.cause));
+    findings.unseen.push_back(distinct_title(finding.example.detector, finding.example.cause));
   return changes_with(report.comparison, findings);
 }
 

@@ -39,21 +39,6 @@ border-top:1px solid var(--faint)}
 .checks.changes li>div{grid-column:3}
 )css";
 
-// Such a command names a description or the program by a path from the user's checkout.
-bool needs_checkout(const std::string& line) {
-  const std::string program = line.substr(0, line.find(' '));
-  const bool is_program_relative = program.find('/') != std::string::npos && !program.starts_with('/');
-  return is_program_relative || line.find(" --system ") != std::string::npos;
-}
-
-std::string without_folder(std::string line, const std::string& folder) {
-  for (const std::string_view word_start : {" ", " '"}) {
-    const std::size_t at = line.find(fmt::format("{}{}/", word_start, folder));
-    if (at != std::string::npos) return line.erase(at + word_start.size(), folder.size() + 1);
-  }
-  return line;
-}
-
 }  // namespace
 
 void write_square(HtmlWriter& html, const Square& square) {
@@ -86,11 +71,14 @@ void write_finding_links(HtmlWriter& html, std::span<const FindingLink> links) {
   html.close("ul").line_break();
 }
 
-void write_repeat_command(HtmlWriter& html, const std::string& line, const std::string& folder) {
-  if (line.empty()) return;
-  const std::string shown = folder.empty() || needs_checkout(line) ? line : without_folder(line, folder);
-  const Command command{spoken(shown), ""};
-  write_commands(html, {&command, 1}, shown == line ? "" : in_page_directory);
+void write_repeat_command(HtmlWriter& html, const std::string& program, const Command& command,
+                          const std::string& folder, const std::string& note) {
+  if (command.verb.empty()) return;
+  // Such a command names a description or the program by a path from the user's checkout.
+  const bool needs_checkout =
+      !command.system.empty() || command.path.empty() || (program.contains('/') && !program.starts_with('/'));
+  const CommandLine shown{spoken(command_line(program, command, needs_checkout ? folder : "")), note};
+  write_commands(html, {&shown, 1}, needs_checkout ? "" : in_page_directory);
 }
 
 bool is_relative_link(std::string_view path) {

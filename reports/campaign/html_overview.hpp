@@ -1,6 +1,7 @@
 // What the pages of suites and campaigns share: squares that stand for results, and the list of further findings.
 #pragma once
 
+#include <faultline/command.hpp>
 #include <span>
 #include <string>
 #include <string_view>
@@ -27,7 +28,8 @@ void write_finding_links(HtmlWriter& html, std::span<const FindingLink> links);
 
 // `folder` is how the command names the page's directory. A command that needs nothing of the user's checkout gets
 // paths relative to that directory. Any other keeps them, and the script corrects them if the page has moved.
-void write_repeat_command(HtmlWriter& html, const std::string& line, const std::string& folder);
+void write_repeat_command(HtmlWriter& html, const std::string& program, const Command& command,
+                          const std::string& folder, const std::string& note = {});
 
 // The paths of pages were read from files, and must not lead to another site.
 bool is_relative_link(std::string_view path);

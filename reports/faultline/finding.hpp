@@ -19,9 +19,10 @@ struct RuleViolation;
 
 // What detected a finding.
 enum class Origin : std::uint8_t {
-  history,   // the checker, in the clients' operations
-  nodes,     // a live run, in the exits, logs and status of the nodes
-  simulator  // a detector inside a simulated run
+  history,    // the checker, in the clients' operations
+  nodes,      // a live run, in the exits, logs and status of the nodes
+  simulator,  // a detector inside a simulated run
+  program     // a model program
 };
 
 // The class of a property that a model program calls broken. Its signature is the property's name. Like a finding of the
@@ -32,6 +33,12 @@ inline constexpr std::string_view broken_property_class = "broken-property";
 inline constexpr std::string_view lag_advice =
     "Look at what the leader sends a follower that is behind. If it has dropped the entries that the follower lacks, "
     "it must send a snapshot.";
+
+// A bug that the tested release is known to have.
+struct KnownBug {
+  std::string name = {}, fix = {};  // "etcd issue #15220", "fixed in 3.4.25, 3.5.8"
+  friend bool operator==(const KnownBug&, const KnownBug&) = default;
+};
 
 struct Finding {
   std::string detector;  // its class: "stale-read", "crashed"; of the simulator "I:SMS", "L"
@@ -74,6 +81,7 @@ struct Finding {
   Duration rolled_back = {};  // of a rollback: the writes of this long before `time` are gone
   FailureKind kind = {};
   bool follows_skew = false;  // It has `skews`, or had them before it was stored.
+  KnownBug known_bug = {};    // that it matches; without a name if there is none
 
   // Programs written for version 0.1 mark such a finding by its signature alone.
   [[nodiscard]] bool is_of_nodes() const { return origin == Origin::nodes || !signature.empty(); }
@@ -86,13 +94,11 @@ struct Finding {
 // break. docs/concepts/findings.md has the classes.
 std::vector<Finding> node_findings(const History& history);
 std::vector<Finding> node_findings(const History& history, std::vector<SystemEvent> events);
-// Only those of these analyses.
-std::vector<Finding> observed_findings(const History& history, const std::vector<Analysis>& analyses);
+// Only those of these analyses. `unrecorded` are events that the history lacks, because its run was killed.
+std::vector<Finding> observed_findings(const History& history, const std::vector<Analysis>& analyses,
+                                       const std::vector<SystemEvent>& unrecorded = {});
 
 // A log line with its numbers, addresses, ids, dates and paths masked.
 std::string log_template(std::string_view line);
-
-// Class, cause, signature and sentence of the findings in a verdict.json of any version, or in what `--json` printed.
-std::vector<Finding> read_findings(std::string_view verdict_json);
 
 }  // namespace faultline

@@ -14,7 +14,20 @@
 
 namespace faultline {
 
+// The option of `faultline run` that would close a gap. Each command spells it in its own way.
+struct Remedy {
+  std::string option = {};     // "max-outage", or a dotted key of --set; empty if there is no remedy
+  std::string value = {};      // empty if the user has to choose one, or if it takes none
+  std::string condition = {};  // "if it is meant to have none"
+  bool is_key = false;         // The user gives it in a campaign file.
+  friend bool operator==(const Remedy&, const Remedy&) = default;
+};
+// What follows the words for the gap: "; add --set nemesis.clock.clock=mono". Empty if there is no remedy.
+std::string remedy_text(const Remedy& remedy);
+
 struct TestGoal {
+  // The goals to which a rule refers. Rules never read a name, except that of a fault or an operation.
+  enum class Id : std::uint8_t { other, model, answers, any_fault, fault, rate, scheduled_actions };
   enum class Area : std::uint8_t { analysis, operation, fault, probe };
   // What it means if the goal is not met.
   enum class Need : std::uint8_t {
@@ -37,6 +50,8 @@ struct TestGoal {
   std::string check = {};     // the id of the property that it is a part of; empty: the usual one of its area
   // The system could take this fault group, but the machine cannot inject it. The reason ends with the remedy.
   bool is_missing_fault = false;
+  Id id = Id::other;
+  Remedy remedy = {};
 
   [[nodiscard]] bool is_met() const { return reason.empty(); }
   [[nodiscard]] bool makes_unknown() const { return !is_met() && need == Need::required; }
@@ -45,8 +60,6 @@ struct TestGoal {
   [[nodiscard]] bool is_lost_fault() const { return is_missing_fault && makes_unknown(); }
 };
 
-std::string_view to_string(TestGoal::Area area);
-std::string_view to_string(TestGoal::Need need);
 // "power (3 attempts could not be injected: …)", escaped for one line.
 std::string gap_text(const TestGoal& goal);
 
@@ -56,8 +69,5 @@ std::vector<TestGoal> operation_goals(const History& history, const Verdict& ver
 
 // Adds a run's goal to a sum, in which a goal is met if it was met in any run.
 void add_goal(std::vector<TestGoal>& sum, const TestGoal& goal);
-
-// The list `tested` of a JSON object, such as verdict.json. It is empty for what earlier versions wrote.
-std::vector<TestGoal> read_goals(std::string_view json);
 
 }  // namespace faultline

@@ -31,7 +31,7 @@ struct Property {
   std::string evidence = {};
   Duration slowest = {};
 
-  std::string lack = {};  // why `count` would be zero, and the remedy
+  std::string lack = {};  // why `count` would be zero
   // Not empty: it may have been broken, for this reason. No other evidence makes up for that, and the result is unknown.
   std::string doubt = {};
 
@@ -42,6 +42,7 @@ struct Property {
 
   Duration limit = {};    // of the failover, if one was checked
   bool is_known = false;  // all its findings are
+  Remedy remedy = {};     // of `lack`
 
   [[nodiscard]] State state() const;
   // Whether it makes a result unknown that has no findings, or only known ones.
@@ -61,9 +62,6 @@ Property usual_property(std::string_view id);
 // Adds the evidence and the doubt of one run's property to those of the property with the same id and claim.
 void add_property(std::vector<Property>& sum, const Property& property);
 
-// The list `properties` of a JSON object, such as verdict.json, without what the reports fill in. It is empty for what
-// earlier versions wrote.
-std::vector<Property> read_properties(std::string_view json);
 // The text of such a list.
 std::string properties_json(const std::vector<Property>& properties);
 

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include <faultline/account.hpp>
+#include <faultline/command.hpp>
 #include <faultline/finding.hpp>
 #include <faultline/goals.hpp>
 #include <faultline/history.hpp>
@@ -96,7 +97,7 @@ struct RunInfo {          // absent for `check`
   std::size_t leader_changes = 0;
   std::map<std::string, std::string> versions;                 // what the target says of itself
   std::vector<std::pair<std::string, std::string>> artefacts;  // file name, sha256
-  std::string repeat;                    // the command that repeats the run; empty: "faultline replay DIRECTORY"
+  Command repeat;                        // with a whole path; without a verb: "faultline replay DIRECTORY"
   bool exact_repeat = false;             // the simulator repeats every step; a live run only its schedule
   std::vector<NodeLog> logs;             // what the nodes wrote, drawn on the time axis of the history
   std::int64_t began = 0;                // when the run's clock stood at 0, in nanoseconds since 1970; 0: not known
@@ -164,9 +165,9 @@ struct ReportInput {
   // Findings beside those of the verdict: node_findings() of a live run, the detectors' of a simulated one. The first counts
   // most; any of them is a violation, whatever the verdict.
   std::vector<Finding> observed;
-  std::vector<std::string> story;  // how it came to that, as numbered sentences; of a simulated run
-  std::string source;              // the history's file as the user named it
-  std::string model_options;       // extra flags of the check command to repeat: "--failed-cas observe"
+  std::vector<std::string> story;          // how it came to that, as numbered sentences; of a simulated run
+  std::string source;                      // the history's file as the user named it
+  std::vector<std::string> model_options;  // further words of the check command: "--failed-cas", "observe"
   bool certificate_verified = false;
   std::string utc;                          // "2026-11-20 02:14:06 UTC", when the run or check began
   std::map<std::string, std::string> tool;  // "version", "commit", "compiler"
@@ -199,6 +200,8 @@ struct ReportInput {
   std::vector<std::string> rewritings = {};  // how the file's events were changed as they were read
   // Of a check that a program made through the library: the command that runs its test again, if that is known.
   std::optional<std::string> test_command = {};
+  std::map<std::string, KnownBug> known_bugs = {};  // that its anomalies match, by their causes
+  std::string index_page = {};  // of the campaign, hunt or suite that holds the run, relative to the run's directory
 };
 
 // 0 valid, 1 violation, 2 unknown, 3 harness failure, 130 interrupted.
@@ -220,8 +223,6 @@ std::string render_html(const ReportInput& input);
 using ReportSink = std::function<void(std::string_view)>;
 void write_html(const ReportInput& input, const ReportSink& sink);
 std::string render_markdown(const ReportInput& input);
-// The same for a run whose other files have been deleted.
-std::string markdown_without_commands(std::string_view markdown);
 std::string render_junit(const ReportInput& input);
 // Workflow commands of GitHub Actions: at most 10 `::error` lines, worst first, the tenth "and N more". A valid verdict
 // has none, and one `::warning` if something was not tested.

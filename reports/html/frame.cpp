@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "history/base/base64.hpp"
+#include "history/base/phrases.hpp"
 #include "history/base/sha256.hpp"
 #include "palette.hpp"
+#include "stored/page_result.hpp"
 #include "style_sheet.hpp"
 #include "words.hpp"
 
@@ -46,6 +48,10 @@ void write_head(HtmlWriter& html, const PageFrame& frame) {
   html.open("head").empty("meta", {{"charset", "utf-8"}}).line_break();
   html.empty("meta", {{"http-equiv", "Content-Security-Policy"}, {"content", policy}}).line_break();
   html.element("title", {}, frame.title + " · Faultline").line_break();
+  std::vector<std::string> subject = frame.subject;
+  std::erase(subject, "");
+  const stored::PageResult result{std::string(frame.tone), join(subject, " · "), frame.verdict};
+  html.empty("meta", {{"name", stored::page_result_name}, {"content", encoded(result)}}).line_break();
   html.empty("meta", {{"name", "viewport"}, {"content", "width=device-width, initial-scale=1"}});
   html.empty("meta", {{"name", "color-scheme"}, {"content", "light dark"}});
   html.empty("meta", {{"name", "referrer"}, {"content", "no-referrer"}}).line_break();
@@ -89,6 +95,10 @@ void open_page(HtmlWriter& html, const PageFrame& frame) {
   html.doctype().open("html", {{"lang", "en"}}).line_break();
   write_head(html, frame);
   html.open("body", {{"class", "framed"}}).line_break();
+  if (!frame.index_page.empty())
+    html.open("nav", {{"aria-label", "Results"}})
+        .element("a", {{"href", frame.index_page}}, "← All results")
+        .close("nav");
   write_page_header(html, frame, tabs);
   html.open("main", {{"data-folder", outside(frame.folder, 1000)}, {"id", "main"}});
   for (WrittenTab& one : tabs) {
@@ -143,10 +153,10 @@ void write_fold(HtmlWriter& html, std::string_view summary, const PageContent& c
   html.open("details").element("summary", {}, summary).append(std::move(inside)).close("details").line_break();
 }
 
-void write_commands(HtmlWriter& html, std::span<const Command> commands, std::string_view directory) {
+void write_commands(HtmlWriter& html, std::span<const CommandLine> commands, std::string_view directory) {
   if (commands.empty()) return;
   html.open("ul", {{"class", "commands"}});
-  for (const Command& command : commands) {
+  for (const CommandLine& command : commands) {
     html.open("li").value_element("code", {{"class", "cmd"}}, command.line);
     if (!command.note.empty()) html.element("span", {{"class", "note"}}, " # " + command.note);
     html.close("li");

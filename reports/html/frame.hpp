@@ -19,6 +19,7 @@
 #include <string_view>
 #include <vector>
 
+#include "commands.hpp"
 #include "html_writer.hpp"
 #include "shell.hpp"
 #include "story.hpp"
@@ -43,6 +44,7 @@ struct PageFrame {
   std::string css = {};              // rules to add to style_sheet()
   std::string_view script = campaign_script();
   std::string folder = {};  // if commands name the page's directory by this path, they follow the page when it moves
+  std::string index_page = {};  // not empty: the relative path of a page that lists this one
 };
 
 PageContent plain_sentence(std::string text);
@@ -68,7 +70,6 @@ void write_columns(HtmlWriter& html, ColumnWidths widths, const PageContent& fir
 void write_fold(HtmlWriter& html, std::string_view summary, const PageContent& content);
 
 // Each gets a copy button. `directory` says where to run them, such as in_page_directory; it may be empty.
-void write_commands(HtmlWriter& html, std::span<const Command> commands, std::string_view directory = {});
-inline constexpr std::string_view in_page_directory = "Run it in the directory of this page.";
+void write_commands(HtmlWriter& html, std::span<const CommandLine> commands, std::string_view directory = {});
 
 }  // namespace faultline::reports

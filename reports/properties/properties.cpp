@@ -6,9 +6,10 @@
 #include <algorithm>
 #include <array>
 
-#include "history/notes/stored_fields.hpp"
+#include "history/finding_classes.hpp"
 #include "json_text.hpp"
 #include "property_list.hpp"
+#include "stored/fields.hpp"
 #include "stored/verdict.hpp"
 #include "words.hpp"
 
@@ -39,43 +40,6 @@ constexpr auto usual_claims = std::to_array<PropertyWord>({
     {"runs", "The runs reach a verdict"},
 });
 
-constexpr auto properties_of_classes = std::to_array<PropertyWord>({
-    {"lost-write", "durability"},
-    {"lost-element", "durability"},
-    {"no-failover", "failover"},
-    {"stalled", "recovery"},
-    {"no-restart", "recovery"},
-    {"crash-loop", "quiet"},
-    {"crashed", "crashes"},
-    {"logged", "crashes"},
-    {"diverged", "replicas"},
-    {"invariant", "raft"},
-    {"broken-rule", "messages"},
-    {"asserted", "assertions"},
-    {"revision", "consistency"},
-    {"damaged-reply", "consistency"},
-});
-
-Property stored_property(const Value& entry) {
-  const auto text = [&](const char* field) {
-    return entry.get(field).is_string() ? std::string(entry.get(field).as_text()) : std::string();
-  };
-  const auto number = [&](const char* field) {
-    return entry.get(field).is_integer() ? std::max<std::int64_t>(entry.get(field).as_integer(), 0) : 0;
-  };
-  return {.id = text("id"),
-          .claim = text("claim"),
-          .is_required = entry.get("required") == Value(true),
-          .count = static_cast<std::uint64_t>(number("count")),
-          .attempts = static_cast<std::uint64_t>(number("attempts")),
-          .unit = text("unit"),
-          .evidence = text("evidence"),
-          .slowest = Duration(number("slowest")),
-          .lack = text("lack"),
-          .doubt = text("doubt"),
-          .limit = Duration(number("limit"))};
-}
-
 }  // namespace
 
 Property::State Property::state() const {
@@ -95,8 +59,7 @@ std::string_view to_string(Property::State state) {
 
 std::string_view property_of(const Finding& finding) {
   if (finding.is_lag()) return "catch-up";
-  const auto* const row = std::ranges::find(properties_of_classes, finding.detector, &PropertyWord::name);
-  if (row != properties_of_classes.end()) return row->meaning;
+  if (const FindingClass* row = find_class(finding.detector)) return row->check;
   return finding.is_of_nodes() ? std::string_view(finding.detector) : "consistency";
 }
 
@@ -126,7 +89,8 @@ void add_property(std::vector<Property>& sum, const Property& property) {
     if (same->unit.empty()) same->unit = "time";
   }
   // An attempt that failed explains more than a run that made none.
-  if (same->attempts == 0 && property.attempts > 0) same->lack = property.lack;
+  if (same->attempts == 0 && property.attempts > 0)
+    std::tie(same->lack, same->remedy) = std::tie(property.lack, property.remedy);
   if (same->doubt.empty()) same->doubt = property.doubt;
   same->is_required = same->is_required || property.is_required;
   same->count += property.count;
@@ -135,30 +99,20 @@ void add_property(std::vector<Property>& sum, const Property& property) {
   if (same->limit == Duration()) same->limit = property.limit;
 }
 
-std::vector<Property> read_properties(std::string_view json) {
-  return stored::properties_in(stored::parse_verdict(json));
-}
-
 std::vector<Property> stored::properties_in(const Value& verdict) {
-  std::vector<Property> properties;
-  std::ranges::transform(stored_fields::items_in(verdict.get("properties")), std::back_inserter(properties),
-                         stored_property);
+  auto properties = stored_fields::read_stored<std::vector<Property>>(verdict.get("properties"));
   std::erase_if(properties, [](const Property& one) { return one.id.empty(); });
   return properties;
 }
 
 reports::Json reports::properties_for_json(const std::vector<Property>& properties) {
   return json_list(properties, [](const Property& property) {
-    Json json{{"id", outside(property.id)},           {"claim", outside(property.claim)},
-              {"state", to_string(property.state())}, {"details", property_details(property)},
-              {"required", property.is_required},     {"count", property.count},
-              {"attempts", property.attempts}};
-    if (property.slowest > Duration()) json["slowest"] = property.slowest.count();
-    if (property.limit > Duration()) json["limit"] = property.limit.count();
-    if (!property.unit.empty()) json["unit"] = spoken(property.unit);
-    if (!property.evidence.empty()) json["evidence"] = spoken(property.evidence);
-    if (!property.lack.empty() && property.count == 0) json["lack"] = spoken(property.lack);
-    if (!property.doubt.empty()) json["doubt"] = spoken(property.doubt);
+    Property escaped = property;
+    for (std::string* text : {&escaped.id, &escaped.claim}) *text = outside(*text);
+    for (std::string* text : {&escaped.unit, &escaped.evidence, &escaped.lack, &escaped.doubt}) *text = spoken(*text);
+    if (property.count > 0) escaped.lack.clear();
+    Json json = stored_fields::FieldWriter<Json>::write(escaped);
+    json.update({{"state", to_string(property.state())}, {"details", property_details(property)}});
     return json;
   });
 }

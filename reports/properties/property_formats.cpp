@@ -64,7 +64,7 @@ std::vector<std::string> property_details(const Property& property) {
   } else if (property.count > 0) {
     lines.push_back(property_evidence(property));
   } else if (!property.lack.empty() && property.gaps.empty()) {
-    lines.push_back(std::string(not_tested_label) + spoken(property.lack));
+    lines.push_back(std::string(not_tested_label) + spoken(property.lack) + remedy_text(property.remedy));
   }
   if (is_of_program(property) && property.state() != Property::State::not_tested)
     lines.back() += fmt::format("; {}", program_basis);

@@ -7,21 +7,24 @@
 
 #include "checker/verdict_worth.hpp"
 #include "json_text.hpp"
+#include "stored/fields.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {
 namespace {
 
-TestGoal requirement(TestGoal::Area area, std::string name, std::string reason, std::string sentence) {
+TestGoal requirement(TestGoal::Id id, TestGoal::Area area, std::string name, std::string reason, std::string sentence) {
   const std::uint64_t count = reason.empty() ? 1 : 0;
-  return {area, std::move(name), 1, count, std::move(reason), TestGoal::Need::required, std::move(sentence)};
+  TestGoal goal{area, std::move(name), 1, count, std::move(reason), TestGoal::Need::required, std::move(sentence)};
+  goal.id = id;
+  return goal;
 }
 
 // Its evidence is the keys that were decided. The report has its own words for a search that did not finish.
 TestGoal model_goal(const ReportInput& input) {
   const Verdict& verdict = *input.verdict;
-  TestGoal goal = requirement(TestGoal::Area::analysis, "model", "", "");
+  TestGoal goal = requirement(TestGoal::Id::model, TestGoal::Area::analysis, "model", "", "");
   goal.check = "consistency";
   if (is_empty(input)) {
     goal.reason = "the history holds no client operations";
@@ -39,21 +42,24 @@ TestGoal model_goal(const ReportInput& input) {
 // The goals of the run as a whole, in the order in which they explain an unknown verdict.
 std::vector<TestGoal> overall_goals(const ReportInput& input) {
   using enum TestGoal::Area;
+  using Id = TestGoal::Id;
   if (!input.verdict) return {};
   std::vector<TestGoal> goals{model_goal(input)};
   for (const SystemEvent& event : system_events(*input.history, SystemEvent::Kind::inconclusive)) {
     const std::string sentence = event.what.empty() ? "The run is inconclusive." : spoken(event.what);
-    if (goals.size() == 1) goals.push_back(requirement(probe, "final state", without_full_stop(sentence), sentence));
+    if (goals.size() == 1)
+      goals.push_back(requirement(Id::other, probe, "final state", without_full_stop(sentence), sentence));
   }
   if (input.run || !input.hardly_answered.empty()) {
     const std::string reason = without_full_stop(spoken(input.hardly_answered));
-    goals.push_back(requirement(operation, "enough answers", reason, "Hardly anything was tested: " + reason + "."));
+    goals.push_back(
+        requirement(Id::answers, operation, "enough answers", reason, "Hardly anything was tested: " + reason + "."));
   }
   if ((input.run && !input.run->nemesis.empty()) || !input.vacuous.empty()) {
     const std::string reason = without_full_stop(spoken(input.vacuous));
     const std::string operations = counted(input.history->operation_count(), "valid operation");
     goals.push_back(requirement(
-        fault, "any fault", reason,
+        Id::any_fault, fault, "any fault", reason,
         fmt::format("No requested fault had an effect ({}); {} prove nothing about it.", reason, operations)));
   }
   return goals;
@@ -64,6 +70,7 @@ std::vector<TestGoal> goals_of_effects(const RunInfo& run) {
   std::vector<TestGoal> goals;
   for (const FaultEffect& fault : run.faults) {
     TestGoal& goal = goals.emplace_back(TestGoal{TestGoal::Area::fault, fault.kind, fault.count, fault.count});
+    goal.id = TestGoal::Id::fault;
     if (fault.bit) continue;
     goal.count = 0;
     goal.reason = fault.returned_error ? "every action returned an error" : "it had no effect";
@@ -150,12 +157,10 @@ std::vector<std::string> gap_lines_without_properties(const ReportInput& input) 
 }
 
 Json goals_json(const ReportInput& input) {
-  return json_list(test_goals(input), [](const TestGoal& goal) {
-    Json json{{"area", to_string(goal.area)}, {"name", outside(goal.name, 120)}, {"attempts", goal.attempts},
-              {"count", goal.count},          {"need", to_string(goal.need)},    {"check", goal.check}};
-    if (!goal.is_met()) json["reason"] = spoken(goal.reason);
-    if (goal.is_missing_fault) json["missing"] = true;
-    return json;
+  return json_list(test_goals(input), [](TestGoal goal) {
+    goal.name = outside(goal.name, 120);
+    goal.reason = spoken(goal.reason);
+    return stored_fields::FieldWriter<Json>::write(goal);
   });
 }
 

@@ -7,23 +7,17 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <map>
 
 #include "goal_list.hpp"
-#include "history/notes/stored_fields.hpp"
 #include "history/value_parts.hpp"
+#include "stored/fields.hpp"
 #include "stored/verdict.hpp"
 #include "words.hpp"
 
 namespace faultline {
 
-using stored_fields::as_string;
-
 namespace {
-
-constexpr std::array<std::string_view, 4> goal_area_words{"analysis", "operation", "fault", "probe"};
-constexpr std::array<std::string_view, 3> goal_need_words{"listed", "noted", "required"};
 
 // A compare-and-set succeeds about one time in five, so fewer failures in a row can be chance.
 constexpr std::uint64_t attempts_beyond_chance = 50;
@@ -58,18 +52,27 @@ std::string most_frequent_error(const History& history, std::size_t function, bo
   return errors.most_frequent(is_watch ? "their streams stayed silent" : "no reason was given");
 }
 
-std::uint64_t stored_count(const Value& number) {
-  return number.is_integer() && number.as_integer() > 0 ? static_cast<std::uint64_t>(number.as_integer()) : 0;
-}
-
 }  // namespace
 
-std::string_view to_string(TestGoal::Area area) { return goal_area_words.at(static_cast<std::size_t>(area)); }
-std::string_view to_string(TestGoal::Need need) { return goal_need_words.at(static_cast<std::size_t>(need)); }
+std::string remedy_text(const Remedy& remedy) {
+  if (remedy.option.empty()) return {};
+  const bool is_dotted = remedy.option.contains('.');
+  std::string text = remedy.condition.empty() ? "; " : "; " + remedy.condition + ", ";
+  if (remedy.is_key) {
+    const std::string value = remedy.value.empty() ? "" : " = " + to_json(Value(remedy.value));
+    text += fmt::format("set `{}{}{}` in the target's table", is_dotted ? "set." : "", remedy.option, value);
+  } else if (is_dotted) {
+    text += fmt::format("add --set {}={}", remedy.option, remedy.value);
+  } else {
+    text += "add --" + remedy.option + (remedy.value.empty() ? "" : " " + remedy.value);
+  }
+  return reports::outside(text);
+}
 
 std::string gap_text(const TestGoal& goal) {
   const std::string scope = goal.scope.empty() ? "" : " in " + reports::outside(goal.scope);
-  return fmt::format("{} ({}){}", reports::outside(goal.name, 120), reports::outside(goal.reason, 500), scope);
+  return fmt::format("{} ({}){}", reports::outside(goal.name, 120),
+                     reports::outside(goal.reason, 500) + remedy_text(goal.remedy), scope);
 }
 
 std::vector<TestGoal> operation_goals(const History& history, const Verdict& verdict) {
@@ -106,6 +109,7 @@ void add_goal(std::vector<TestGoal>& sum, const TestGoal& goal) {
   const bool names_cause = !same->is_met() && same->count == 0 && goal.is_missing_fault;
   if (goal.is_met() || explains_better || names_cause) {
     same->reason = goal.reason;
+    same->remedy = goal.remedy;
     same->is_missing_fault = goal.is_missing_fault;
   }
   same->attempts += goal.attempts;
@@ -113,24 +117,8 @@ void add_goal(std::vector<TestGoal>& sum, const TestGoal& goal) {
   same->need = std::max(same->need, goal.need);
 }
 
-std::vector<TestGoal> read_goals(std::string_view json) { return stored::goals_in(stored::parse_verdict(json)); }
-
 std::vector<TestGoal> stored::goals_in(const Value& verdict) {
-  std::vector<TestGoal> goals;
-  for (const Value& entry : items_in(verdict.get("tested"))) {
-    const auto* const area = std::ranges::find(goal_area_words, as_string(entry.get("area")));
-    const auto* const need = std::ranges::find(goal_need_words, as_string(entry.get("need")));
-    if (area == goal_area_words.end() || need == goal_need_words.end()) continue;
-    goals.push_back({.area = static_cast<TestGoal::Area>(area - goal_area_words.begin()),
-                     .name = as_string(entry.get("name")),
-                     .attempts = stored_count(entry.get("attempts")),
-                     .count = stored_count(entry.get("count")),
-                     .reason = as_string(entry.get("reason")),
-                     .need = static_cast<TestGoal::Need>(need - goal_need_words.begin()),
-                     .check = as_string(entry.get("check")),
-                     .is_missing_fault = entry.get("missing") == Value(true)});
-  }
-  return goals;
+  return stored_fields::read_stored<std::vector<TestGoal>>(verdict.get("tested"));
 }
 
 }  // namespace faultline

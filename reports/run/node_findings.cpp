@@ -13,8 +13,8 @@
 
 #include "faults.hpp"
 #include "history/base/phrases.hpp"
+#include "history/finding_classes.hpp"
 #include "history/notes/node_cause.hpp"
-#include "history/unreadable_reply.hpp"
 #include "member_notes.hpp"
 #include "run_account.hpp"
 #include "words.hpp"
@@ -104,18 +104,16 @@ std::string quote_of(const SystemEvent& event) {
 }
 
 Finding stall_finding(const SystemEvent& event) {
-  if (event.what == "outage")
-    return {.detector = "outage", .sentence = reports::outside(event.line, 600), .signature = "writes"};
-  if (event.what == "voters")
-    return {.detector = "voters", .sentence = reports::outside(event.line, 600), .signature = "count"};
+  const std::string line = reports::outside(event.line, 600);
+  if (event.what == "outage") return {.detector = ClassName("outage"), .sentence = line, .signature = "writes"};
+  if (event.what == "voters") return {.detector = ClassName("voters"), .sentence = line, .signature = "count"};
   if (event.what == "crash-loop")
-    return {.detector = "crash-loop", .sentence = reports::outside(event.line, 600), .signature = "restarts"};
-  if (event.what == "failover")
-    return {.detector = "no-failover", .sentence = reports::outside(event.line, 600), .signature = "writes"};
+    return {.detector = ClassName("crash-loop"), .sentence = line, .signature = "restarts"};
+  if (event.what == "failover") return {.detector = ClassName("no-failover"), .sentence = line, .signature = "writes"};
   const std::string what = reports::outside(event.what);
   const std::string who =
       event.whole_cluster ? "no node served " + what : node_list(event.nodes) + " did not serve " + what;
-  return {.detector = "stalled",
+  return {.detector = ClassName("stalled"),
           .sentence = fmt::format("In the wait for recovery, {} within {} (recovers-within). The last answer was: {}",
                                   who, to_text(event.waited), reports::outside(event.line)),
           .signature = what + (event.whole_cluster ? ", all nodes" : ", some nodes"),
@@ -123,7 +121,7 @@ Finding stall_finding(const SystemEvent& event) {
 }
 
 // An event whose `what` names the rule, and whose `line` says how it was broken.
-Finding named_finding(std::string detector, const SystemEvent& event) {
+Finding named_finding(const SystemEvent& event, std::string detector) {
   return {.detector = std::move(detector),
           .sentence = reports::outside(event.line, 400) + ".",
           .signature = event.what.empty() ? "unnamed" : reports::outside(event.what, 200),
@@ -135,26 +133,30 @@ Finding finding_of(const SystemEvent& event) {
   const std::string node = node_list(event.nodes), what = reports::outside(event.what), line = log_template(event.line);
   switch (event.kind) {
     case EventKind::exited:
-      return {.detector = "crashed",
+      return {.detector = ClassName("crashed"),
               .sentence = fmt::format("{} ended without being asked to: {}. {}", node, what, quote_of(event)),
               .signature = (what.empty() ? "ended" : what) + (line.empty() ? "" : ": " + line)};
     case EventKind::restart_failed:
-      return {.detector = "no-restart",
+      return {.detector = ClassName("no-restart"),
               .sentence = fmt::format("{} did not start again: {}. {}", node, what, quote_of(event)),
               .signature = line.empty() ? "no log line" : line};
     case EventKind::logged:
-      return {.detector = "logged",
+      return {.detector = ClassName("logged"),
               .sentence =
                   fmt::format("{} logged a fatal error: {}", node, reports::outside(readable_line(event.line), 300)),
               .signature = line.empty() ? "no log line" : line};
     case EventKind::stalled: return stall_finding(event);
     case EventKind::lost_writes:
-      return {.detector = "lost-write", .sentence = what + ".", .signature = line.empty() ? "appends" : line};
-    case EventKind::diverged: return named_finding("diverged", event);
-    case EventKind::invariant: return named_finding("invariant", event);
-    case EventKind::revision: return named_finding("revision", event);
+      return {
+          .detector = ClassName("lost-write"), .sentence = what + ".", .signature = line.empty() ? "appends" : line};
+    case EventKind::diverged: return named_finding(event, ClassName("diverged"));
+    case EventKind::invariant: return named_finding(event, ClassName("invariant"));
+    case EventKind::revision: return named_finding(event, ClassName("revision"));
     case EventKind::asserted:
-      return named_finding(event.cause == damaged_reply_class ? event.cause : "asserted", event);
+      // A detector of the run gives its class as the cause.
+      if (const FindingClass* row = find_class(event.cause); row != nullptr && row->is_observed())
+        return named_finding(event, event.cause);
+      return named_finding(event, ClassName("asserted"));
     case EventKind::inconclusive:
     case EventKind::status:
     case EventKind::declared:
@@ -412,9 +414,11 @@ std::vector<Finding> node_findings(const History& history, std::vector<SystemEve
   return findings_of_events(history, std::move(events));
 }
 
-std::vector<Finding> observed_findings(const History& history, const std::vector<Analysis>& analyses) {
+std::vector<Finding> observed_findings(const History& history, const std::vector<Analysis>& analyses,
+                                       const std::vector<SystemEvent>& unrecorded) {
   const auto applies = [&](Analysis analysis) { return std::ranges::count(analyses, analysis) > 0; };
   std::vector<SystemEvent> events = system_events(history);
+  events.append_range(unrecorded);
   std::erase_if(events, [&](const SystemEvent& event) {
     const bool is_of_workload = event.kind == EventKind::lost_writes && event.line != reports::write_once_signature;
     return !applies(is_of_workload ? Analysis::durability : Analysis::nodes);

@@ -1,11 +1,10 @@
 // What a run observed of its nodes: each finding with the lines that show it.
-#include <fmt/format.h>
 
 #include <algorithm>
 
+#include "commands.hpp"
 #include "html/html_broken_rule.hpp"
 #include "html/html_parts.hpp"
-#include "page_commands.hpp"
 #include "properties/program_properties.hpp"
 #include "run/experience.hpp"
 #include "story.hpp"
@@ -69,9 +68,9 @@ std::string link_to_history(const ReportInput& input) {
 void write_leading_rule(HtmlWriter& html, const ReportInput& input) {
   const Finding* finding = leading_node_finding(input);
   if (finding == nullptr || !finding->violation) return;
-  const PageCommands page = page_commands(input);
+  const Commands page = commands_from_page(input);
   write_rule_advice(html, *finding->violation);
-  if (!page.commands.empty()) write_commands(html, std::span(page.commands).first(1), page.directory);
+  if (!page.lines.empty()) write_commands(html, std::span(page.lines).first(1), page.directory);
   write_rule_evidence(
       html, *finding->violation,
       {.consequences = finding->consequences, .history_link = link_to_history(input), .heading_tag = "h2"});

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "commands.hpp"
 #include "conclusion.hpp"
 #include "facts.hpp"
 #include "html/frame.hpp"
@@ -18,10 +19,8 @@
 #include "html/html_writer.hpp"
 #include "html_faults.hpp"
 #include "isolation.hpp"
-#include "page_commands.hpp"
 #include "page_data/page_data.hpp"
 #include "pictures/run_chart.hpp"
-#include "properties/property_list.hpp"
 #include "run/goal_list.hpp"
 #include "run/member_notes.hpp"
 #include "run/run_account.hpp"
@@ -60,7 +59,7 @@ class RunPage {
         input_(conclusion.input),
         account_(run_account(*input_.history)),
         chart_(run_chart(conclusion, account_)),
-        commands_(page_commands(input_)),
+        commands_(commands_from_page(input_)),
         has_members_(!member_notes(*input_.history).empty()),
         has_finding_(tone(input_) == Tone::bad),
         anomaly_(has_finding_ ? leading_anomaly(input_) : nullptr),
@@ -79,7 +78,8 @@ class RunPage {
                      {"configuration", "Configuration", [this](HtmlWriter& html) { write_setup(html); }}},
             .css = run_chart_style() + (std::ranges::any_of(input_.observed, breaks_rule) ? broken_rule_style() : ""),
             .script = shell_script(),
-            .folder = run_folder(input_)};
+            .folder = run_folder(input_),
+            .index_page = input_.index_page};
   }
 
  private:
@@ -117,8 +117,7 @@ class RunPage {
 
   void write_finding(HtmlWriter& html) const {
     // The picture of a simulated run would push the command off the first screen.
-    const bool opens_with_command =
-        anomaly_ == nullptr && !input_.space_time.steps.empty() && !commands_.commands.empty();
+    const bool opens_with_command = anomaly_ == nullptr && !input_.space_time.steps.empty() && !commands_.lines.empty();
     if (!caveat(input_).empty()) html.element("p", {{"class", "caveat"}}, caveat(input_));
     if (const std::vector<Finding>& found = conclusion_.findings; !found.empty() && !found.front().advice.empty())
       html.element("p", {{"class", "advice"}}, found.front().advice);
@@ -126,7 +125,7 @@ class RunPage {
       write_evidence(html, *input_.history, *anomaly_, "main", true);
     } else {
       write_leading_rule(html, input_);
-      if (opens_with_command) write_commands(html, std::span(commands_.commands).first(1), commands_.directory);
+      if (opens_with_command) write_commands(html, std::span(commands_.lines).first(1), commands_.directory);
       write_steps(html);
       write_node_evidence(html, input_);
     }
@@ -143,7 +142,7 @@ class RunPage {
   }
 
   void write_page_commands(HtmlWriter& html, bool with_first) const {
-    const std::span<const Command> commands = commands_.commands;
+    const std::span<const CommandLine> commands = commands_.lines;
     if (commands.empty()) return;
     html.open("div", {{"id", "reproduce"}});
     if (with_first) write_commands(html, commands.first(1), commands_.directory);
@@ -197,7 +196,7 @@ class RunPage {
   const ReportInput& input_;
   RunAccount account_;
   std::optional<RunChart> chart_;
-  PageCommands commands_;
+  Commands commands_;
   bool has_members_, has_finding_;
   const Anomaly* anomaly_;
   const Finding* node_finding_;

@@ -1,4 +1,4 @@
-// How versions up to 0.6 worded a finding. The `says` of a [[known]] table may quote that. Pure.
+// How earlier versions worded a finding. The `says` of a [[known]] table may quote that. Pure.
 #pragma once
 
 #include <faultline/finding.hpp>
@@ -22,7 +22,8 @@ inline std::string former_sentence(const Finding& finding) {
   if (finding.detector == "no-failover") replace(" for at least ", " for ");
   if (finding.detector == "diverged" && !replace("With the clients", "With all faults healed and the clients"))
     text.insert(0, "With all faults healed, ");
-  return text;
+  const auto& [bug, fix] = finding.known_bug;
+  return bug.empty() ? text : "Matches " + bug + ", " + fix + ". " + text;
 }
 
 }  // namespace faultline::stored

@@ -1,4 +1,4 @@
-// The upgrade and the readers of verdict.json, for a caller that parses it once. Pure.
+// The upgrade of verdict.json, and its parts. StoredRun opens the file. Pure.
 #pragma once
 
 #include <faultline/properties.hpp>
@@ -10,7 +10,7 @@ namespace faultline::stored {
 // A verdict.json or a line of a campaign's results, of any version, in today's form. Null unless the text is an object.
 Value parse_verdict(std::string_view json);
 
-// As read_outcome(), read_goals() and read_properties(). They know only today's form.
+// They know only today's form. Anything but an object gives a harness error, and no goals or properties.
 RunOutcome outcome_in(const Value& verdict);
 std::vector<TestGoal> goals_in(const Value& verdict);
 std::vector<Property> properties_in(const Value& verdict);

@@ -153,8 +153,9 @@ std::vector<std::string> explanation_lines(const SuiteReport& report, const Suit
 
 std::vector<std::string> detail_lines(const SuiteReport& report, const SuiteProblem& problem) {
   std::vector<std::string> lines{problem.recurrence()};
-  if (const CampaignFinding* finding = report.finding_of(problem); finding != nullptr && !finding->cause.empty())
-    lines.push_back("cause: " + spoken(finding->cause));
+  if (const CampaignFinding* finding = report.finding_of(problem);
+      finding != nullptr && !finding->example.cause.empty())
+    lines.push_back("cause: " + spoken(finding->example.cause));
   lines.push_back(harmless(fmt::format("run: {}/{}", report.directory, problem.directory)));
   std::erase(lines, "");
   return lines;

@@ -137,7 +137,9 @@ void write_problem_evidence(HtmlWriter& html, const SuiteReport& report, const S
     const bool repeats_sentence = !steps.empty() && steps.back().text == without_full_stop(problem.sentence);
     draw_step_picture(html, picture_of_account(problem.account, repeats_sentence ? report.title_of(problem) : ""));
   }
-  write_repeat_command(html, problem.command, report.folder);
+  write_repeat_command(html, report.called_as, problem.replay, report.folder);
+  const CommandLine of_test{spoken(problem.command), ""};
+  if (problem.replay.verb.empty() && !problem.command.empty()) write_commands(html, {&of_test, 1});
   if (const std::string evidence = problem.evidence(); !evidence.empty())
     html.value_element("p", {{"class", "advice"}}, spoken(evidence));
   write_problem_folds(html, report, problem);
@@ -170,7 +172,7 @@ void write_problem_links(HtmlWriter& html, const SuiteReport& report, bool are_k
 FindingLink link_to_run(const CampaignFinding& finding) {
   const bool is_known = finding.state == FindingState::known;
   return {is_known ? "unknown" : "bad", finding_title(finding) + (is_known ? " (known)" : ""),
-          outside(finding.id) + " · " + spoken(finding.cause),
+          outside(finding.id) + " · " + spoken(finding.example.cause),
           is_relative_link(finding.page) ? finding.page : "#summary"};
 }
 

@@ -55,6 +55,7 @@ struct SuiteProblem {
   bool is_known = false;
   std::string directory;     // of its run, relative to the suite's
   std::string command = {};  // that shows it again
+  Command replay = {};       // the same, if it replays the run, whose path is then relative to the suite's
   std::string why_unexplained = {};
   std::string why_new = {};  // although its cause is known
   std::size_t repeats = 0, recurrences = 0, clean_controls = 0;
@@ -140,6 +141,7 @@ struct SuiteReport {
   std::map<std::string, std::uint64_t> raft_situations = {};  // see MessageSummary
   std::string program = {};                                   // with its release: "etcd 3.7.4"
   std::vector<TestGoal> missing_faults = {};                  // that its tests need
+  std::string called_as = "faultline";                        // the first word of its commands
 
   // The tests that passed in the baseline, and that the server now refuses.
   [[nodiscard]] std::vector<RefusedTest> refused() const;

@@ -107,8 +107,8 @@ std::vector<FindingBlock> finding_blocks(const SuiteReport& report, bool is_verb
   for (const CampaignFinding* finding : report.further_findings()) {
     blocks.push_back(
         {.title = {"✗", (are_counted ? "" : "Also seen, perhaps as a consequence: ") + distinct_title(*finding)},
-         .lines = {spoken(finding->sentence)},
-         .command = harmless(finding->repro),
+         .lines = {spoken(finding->example.sentence)},
+         .command = harmless(command_line(report.called_as, finding->repeat, report.folder)),
          .is_counted = are_counted});
   }
   return blocks;

@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <functional>
 #include <set>
 
@@ -73,14 +72,14 @@ Value missing_fault_value(const TestGoal& fault) {
   return Value::map({{"name", fault.name}, {"reason", fault.reason}, {"lost", fault.is_lost_fault()}});
 }
 
-Value suite_finding_value(const CampaignFinding& finding) {
+Value suite_finding_value(const SuiteReport& report, const CampaignFinding& finding) {
   return Value::map({{"id", finding.id},
-                     {"class", finding.anomaly},
-                     {"cause", finding.cause},
+                     {"class", finding.example.detector},
+                     {"cause", finding.example.cause},
                      {"harms", harms_value(finding)},
                      {"known", finding.state == FindingState::known},
                      {"tests", Value::list({finding.tests.begin(), finding.tests.end()})},
-                     {"repro", finding.repro}});
+                     {"repro", command_line(report.called_as, finding.repeat, report.folder)}});
 }
 
 const char* selection_of(const SuiteReport& report) {
@@ -128,32 +127,32 @@ std::string render_suite_json(const SuiteReport& report) {
       {0, "passed"}, {1, "failed"}, {2, "unknown"}, {3, "broken"}, {130, "interrupted"}};
   std::string reason = why_no_pass(report);
   if (reason.empty() && !report.refused().empty()) reason = refusal_sentence(report.refused().front());
-  return to_json(
-             Value::map({{"schema", 1},
-                         {"verdict", verdicts.at(report.exit_code())},
-                         {"exit_code", report.exit_code()},
-                         {"reason", reason.empty() ? report.counts_text() : reason},
-                         {"system", report.system},
-                         {"commit", report.commit},
-                         {"utc", report.utc},
-                         {"selection", selection_of(report)},
-                         {"shard", report.shard},
-                         {"missing_shards", static_cast<std::int64_t>(report.missing_shards)},
-                         {"warnings", Value::list({report.warnings.begin(), report.warnings.end()})},
-                         {"left_out", report.left_out()},
-                         {"missing_faults", Value::list(report.missing_faults, missing_fault_value)},
-                         {"marks", report.marks},
-                         {"comparison", report.comparison ? comparison_value(*report.comparison) : Value()},
-                         {"directory", report.directory},
-                         {"seed", static_cast<std::int64_t>(report.seed)},
-                         {"seconds", report.seconds},
-                         {"notes", Value::list({report.notes.begin(), report.notes.end()})},
-                         {"raft_situations", raft_situations_value(report.raft_situations)},
-                         {"problems", Value::list(report.problems, std::bind_front(problem_value, std::cref(report)))},
-                         {"failures", Value::list(report.failures, suite_failure_value)},
-                         {"postponed", postponed_value(report)},
-                         {"tests", Value::list(report.tests, std::bind_front(test_value, std::cref(report)))},
-                         {"findings", Value::list(report.findings, suite_finding_value)}})) +
+  return to_json(Value::map(
+             {{"schema", 1},
+              {"verdict", verdicts.at(report.exit_code())},
+              {"exit_code", report.exit_code()},
+              {"reason", reason.empty() ? report.counts_text() : reason},
+              {"system", report.system},
+              {"commit", report.commit},
+              {"utc", report.utc},
+              {"selection", selection_of(report)},
+              {"shard", report.shard},
+              {"missing_shards", static_cast<std::int64_t>(report.missing_shards)},
+              {"warnings", Value::list({report.warnings.begin(), report.warnings.end()})},
+              {"left_out", report.left_out()},
+              {"missing_faults", Value::list(report.missing_faults, missing_fault_value)},
+              {"marks", report.marks},
+              {"comparison", report.comparison ? comparison_value(*report.comparison) : Value()},
+              {"directory", report.directory},
+              {"seed", static_cast<std::int64_t>(report.seed)},
+              {"seconds", report.seconds},
+              {"notes", Value::list({report.notes.begin(), report.notes.end()})},
+              {"raft_situations", raft_situations_value(report.raft_situations)},
+              {"problems", Value::list(report.problems, std::bind_front(problem_value, std::cref(report)))},
+              {"failures", Value::list(report.failures, suite_failure_value)},
+              {"postponed", postponed_value(report)},
+              {"tests", Value::list(report.tests, std::bind_front(test_value, std::cref(report)))},
+              {"findings", Value::list(report.findings, std::bind_front(suite_finding_value, std::cref(report)))}})) +
          "\n";
 }
 
@@ -165,7 +164,7 @@ std::string render_suite_annotations(const SuiteReport& report) {
     lines.push_back(annotation_line("error", title_and_test(report, problem), spoken(problem.sentence) + command));
   }
   for (const CampaignFinding* finding : report.lone_findings())
-    lines.push_back(annotation_line("error", finding_title(*finding), spoken(finding->sentence)));
+    lines.push_back(annotation_line("error", finding_title(*finding), spoken(finding->example.sentence)));
   for (const RefusedTest& test : report.refused()) lines.push_back(refusal_annotation(test));
   if (const std::string reason = why_no_pass(report); !reason.empty())
     lines.push_back(annotation_line("error", report.headline(), "This is no pass: " + reason + "."));
@@ -187,7 +186,7 @@ std::string render_suite_junit(const SuiteReport& report) {
       cases.push_back({suite, problem.id, junit_failure(report, problem)});
   }
   for (const CampaignFinding* finding : report.lone_findings())
-    cases.push_back({suite, "finding-" + finding->id, {failure, "", spoken(finding->sentence)}});
+    cases.push_back({suite, "finding-" + finding->id, {failure, "", spoken(finding->example.sentence)}});
   // Skipped tests alone would look like a pass.
   if (const std::string reason = why_no_pass(report); !reason.empty())
     cases.push_back({suite, "enough was tested", {error, "", reason}});

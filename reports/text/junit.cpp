@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "conclusion.hpp"
-#include "history/base/phrases.hpp"
 #include "junit_file.hpp"
 #include "prefix_lines.hpp"
 #include "properties/property_list.hpp"
@@ -27,10 +26,10 @@ std::string class_name(const ReportInput& input) {
   return outside(input.run->workload) + " × " + (nemesis.empty() ? "no nemesis" : nemesis);
 }
 
-std::string command_lines(const ReportInput& input) {
+std::string command_lines(const Commands& commands) {
   std::string lines;
-  for (const Command& command : commands(input)) lines += command.line + "\n";
-  return lines;
+  for (const CommandLine& command : commands.lines) lines += command.line + "\n";
+  return commands.directory.empty() ? lines : lines + commands.directory + "\n";
 }
 
 JunitResult junit_failure_of(const ReportInput& input, const Finding& finding, const std::string& message,
@@ -53,11 +52,12 @@ JunitResult junit_result_of(const Conclusion& conclusion) {
   const ReportInput& input = conclusion.input;
   switch (tone(input)) {
     case Tone::good: return {};
-    case Tone::broken: return {JunitResult::Kind::error, "harness", conclusion.sentence, command_lines(input)};
+    case Tone::broken:
+      return {JunitResult::Kind::error, "harness", conclusion.sentence, command_lines(conclusion.commands)};
     case Tone::unknown: return {JunitResult::Kind::skipped, "", conclusion.sentence};
     case Tone::bad: break;
   }
-  return junit_failure_of(input, conclusion.findings.front(), conclusion.sentence, command_lines(input));
+  return junit_failure_of(input, conclusion.findings.front(), conclusion.sentence, command_lines(conclusion.commands));
 }
 
 }  // namespace

@@ -12,7 +12,6 @@
 #include "facts.hpp"
 #include "prefix_caveat.hpp"
 #include "properties/check_summary.hpp"
-#include "properties/property_list.hpp"
 #include "run/goal_list.hpp"
 #include "story.hpp"
 #include "words.hpp"
@@ -132,13 +131,7 @@ std::string revision_table(const RevisionView& view) {
   return text;
 }
 
-constexpr std::string_view reproduce_heading = "\n### Reproduce\n\n";
-
 }  // namespace
-
-std::string markdown_without_commands(std::string_view markdown) {
-  return std::string(markdown.substr(0, markdown.rfind(reproduce_heading)));
-}
 
 std::string render_markdown(const Conclusion& conclusion) {
   const ReportInput& input = conclusion.input;
@@ -150,9 +143,10 @@ std::string render_markdown(const Conclusion& conclusion) {
   for (const Qualification& one : qualifications(input)) text += prose(outside(one.line(), 500)) + "\n\n";
   text += checks_for_markdown(conclusion.checks) + facts_table(conclusion);
   std::string commands_text;
-  for (const Command& command : commands(input))
+  for (const CommandLine& command : conclusion.commands.lines)
     commands_text += command.line + (command.note.empty() ? "" : "  # " + command.note) + "\n";
-  const std::string reproduce = commands_text.empty() ? "" : std::string(reproduce_heading) + block(commands_text);
+  std::string reproduce = commands_text.empty() ? "" : "\n### Reproduce\n\n" + block(commands_text);
+  if (!conclusion.commands.directory.empty()) reproduce += "\n" + prose(conclusion.commands.directory) + "\n";
   std::vector<std::string> parts;
   if (!found.empty() && found.front().anomaly != nullptr) {
     const Anomaly& anomaly = *found.front().anomaly;

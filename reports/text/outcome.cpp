@@ -1,4 +1,4 @@
-// The exit rule, and the one reader of verdict.json; verdict_json.cpp writes it.
+// The exit rule, and the outcome that a stored verdict records.
 #include <faultline/text.hpp>
 
 #include <algorithm>
@@ -10,6 +10,7 @@
 #include "properties/program_properties.hpp"
 #include "reports/identity.hpp"
 #include "reports/outcome.hpp"
+#include "stored/fields.hpp"
 #include "stored/verdict.hpp"
 #include "story.hpp"
 #include "words.hpp"
@@ -20,28 +21,10 @@ using stored_fields::as_string;
 
 namespace {
 
-Finding stored_finding(const Value& entry) {
-  Finding finding{.detector = as_string(entry.get("class")),
-                  .sentence = as_string(entry.get("sentence")),
-                  .signature = as_string(entry.get("signature")),
-                  .cause = as_string(entry.get("cause")),
-                  .symptom_of = as_string(entry.get("symptom_of")),
-                  .kind = failure_kind_named(entry.get("kind")).value_or(FailureKind::other),
-                  .follows_skew = entry.get("follows_skew") == Value(true)};
-  finding.key_line = as_string(entry.get("log_line"));
-  if (!finding.signature.empty()) finding.origin = Origin::nodes;
-  if (as_string(entry.get("origin")) == "simulator") finding.origin = Origin::simulator;
-  if (entry.get("time").is_integer()) finding.time = Instant(Duration(entry.get("time").as_integer()));
-  for (const Value& node : items_in(entry.get("nodes"))) {
-    if (node.is_string()) finding.nodes.emplace_back(node.as_text());
-  }
-  return finding;
-}
-
 std::vector<Finding> stored_findings(const Value& verdict) {
   std::vector<Finding> found;
   for (const Value& entry : items_in(verdict.get("findings"))) {
-    Finding finding = stored_finding(entry);
+    auto finding = stored_fields::read_stored<Finding>(entry);
     const bool is_new = std::ranges::count(found, finding_name(finding), finding_name) == 0;
     if (is_new && !finding.detector.empty()) found.push_back(std::move(finding));
   }
@@ -85,10 +68,6 @@ RunOutcome outcome_of(const Conclusion& conclusion) {
   return outcome;
 }
 
-RunOutcome read_outcome(std::string_view verdict_json) {
-  return stored::outcome_in(stored::parse_verdict(verdict_json));
-}
-
 RunOutcome stored::outcome_in(const Value& verdict) {
   if (!verdict.is_map()) return {.harness_error = "it left no result"};
   const std::string ending = as_string(verdict.get("ending")), reason = as_string(verdict.get("reason"));
@@ -109,8 +88,6 @@ RunOutcome stored::outcome_in(const Value& verdict) {
   }
   return outcome;
 }
-
-std::vector<Finding> read_findings(std::string_view verdict_json) { return read_outcome(verdict_json).findings; }
 
 Result<void> keep_findings_named(RunOutcome& outcome, std::string_view name) {
   std::string names;

@@ -1,7 +1,6 @@
 // report.json: what the page shows beside the verdict, for programs that draw their own: one object, schema 1 (report.schema.json).
 // verdict.json says what was decided and why; here stand its words, and the run on its time axis. Consumers ignore fields they do not
 // know; a removal would raise the schema. Times are nanoseconds since the run began; lists are bounded and say what is left out.
-#include <algorithm>
 #include <map>
 #include <string>
 #include <vector>
@@ -26,7 +25,7 @@ constexpr std::size_t most = 10'000;  // entries of one list
 constexpr std::size_t most_findings = 100, most_outages = 100;
 
 Json fact_json(const Fact& fact) { return {{"label", fact.label}, {"value", fact.value}}; }
-Json command_json(const Command& command) { return {{"line", command.line}, {"note", command.note}}; }
+Json command_json(const CommandLine& command) { return {{"line", command.line}, {"note", command.note}}; }
 
 Json finding_words_json(const Finding& finding) {
   return {{"class", outside(finding.detector)},
@@ -140,7 +139,7 @@ std::string render_report_json(const Conclusion& conclusion) {
             {"facts", json_list(facts(conclusion), fact_json)},
             {"configuration", json_list(configuration(input), fact_json)},
             {"findings", json_list(conclusion.findings, finding_words_json, most_findings)},
-            {"commands", json_list(commands(input), command_json)},
+            {"commands", json_list(conclusion.commands.lines, command_json)},
             {"coverage", coverage_json(coverage(history))},
             {"operations", latencies_json(history)},
             {"fault_bands", json_list(fault_bands(history), std::bind_front(band_json, std::cref(history)), most)},

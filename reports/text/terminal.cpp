@@ -170,7 +170,7 @@ std::string render_terminal(const Conclusion& conclusion, const TerminalStyle& s
   add_remark("keys of other runs:", remarks.keys_of_other_runs);
   if (!counters(input).empty()) text += paint.dim("exercised:") + " " + counters_text(input) + "\n";
   const std::string page = report_file(input);
-  const std::vector<Command> repeating = commands(input);
+  const std::vector<CommandLine>& repeating = conclusion.commands.lines;
   if (!page.empty() || !input.unwritten.empty()) {
     text += paint.dim("report:") + " " + (page.empty() ? "not written" : outside(page)) + "\n";
   } else if (!repeating.empty() && !input.test_command) {

@@ -1,40 +1,5 @@
-// verdict.json, which is also what --json prints: one object, schema 1 (verdict.schema.json). Consumers ignore fields they do not know; a
-// removal would raise the schema. Lists are bounded, and what is left out is counted. Times of a run are nanoseconds
-// since it began.
-//
-// What the search was and what it cost:
-//   engine          the one that decided the worst key; "mixed" if all are valid under several
-//   seconds_parse, seconds_check, seconds_explain     reading; searching; shrinking and naming what was found
-//   cost            {configurations, peak_bytes, seconds}: visited by all searches, the most any one held, all but parsing
-//   engines         one per engine that decided a key, the costliest first: {engine, keys, configurations, peak_bytes,
-//                   seconds}, summed over its keys (bytes: the most of any); "none" had nothing to search
-//   by_key          worst first, then in order of appearance, at most 1,000: {key, verdict, engine, operations,
-//                   longest_prefix, configurations, peak_bytes, seconds, [reason], [legal_before]}
-// `configurations` counts what an engine visits; one that visits none (zones, monitors) counts its steps.
-//
-// What the clients were answered, whatever the verdict makes of it:
-//   succeeded, failed, open    operations; open: info, or never completed
-//   untested        no answer could have been a violation, or hardly any operation succeeded: the verdict is unknown
-//   properties      of a live run: {id, claim, state, details, …} for each property; see properties.hpp
-//   tested          {area, name, attempts, count, need, [reason]} for each thing that it set out to test; see goals.hpp
-//   exercised       of the model mvcc: counts by name, such as "snapshots sent", zeros included
-//   raft_situations by id, how many messages have met each situation of history/notes/raft/raft_situations.hpp; no zeros
-//   unwritten       files that were asked for and could not be written, with the reason
-//
-// Every way in which the system failed:
-//   findings        {class, cause, origin, sentence, count, [key], [nodes], [time], [stack], [consequences]} for each cause,
-//                   the leading one first; a finding of the nodes also has {signature, [fault_before], evidence}. Any of
-//                   them makes `verdict` invalid. [symptom_of] is the cause of the finding under which it is filed.
-//   history_verdict what the check of the history alone says; null if there was none
-//   excused         sentences on nodes that ended or did not restart, and why that is no finding
-//   excused_causes  their causes, each with its excuse
-//
-// What the check during a run saw (`run --online`):
-//   online          {violations, [stopped], keys, keys_relaxed, keys_given_up, [reason]}
-//   violations      in order of finding, one per key: {key, event, time, found}: no order explains the key's events up to
-//                   that one; when it came, and when that was known
-//   stopped         when the run stopped because of the first
-//   keys_relaxed    watched by a relaxation alone; keys_given_up: left to the check after the run, the first for `reason`
+// verdict.json, which is also what --json prints. verdict.schema.json describes it. Lists are bounded, and what is left
+// out is counted.
 #include <algorithm>
 #include <chrono>
 #include <string>
@@ -51,6 +16,7 @@
 #include "properties/program_properties.hpp"
 #include "properties/property_list.hpp"
 #include "run/goal_list.hpp"
+#include "stored/fields.hpp"
 #include "stored/versions.hpp"
 #include "story.hpp"
 #include "words.hpp"
@@ -267,42 +233,22 @@ void write_consistency(Json& json, const ReportInput& input) {
   if (input.verdict && input.verdict->still_holds) json["still_holds"] = *input.verdict->still_holds;
 }
 
-std::string_view origin_field(const Finding& finding) {
-  if (finding.is_of_program()) return "program";
-  switch (finding.origin) {
-    case Origin::history: return "history";
-    case Origin::nodes: return "nodes";
-    case Origin::simulator: return "simulator";
-  }
-  FL_ASSERT(false && "unknown origin");
-}
-
 Json texts_json(const std::vector<std::string>& texts) {
   return json_list(texts, [](const std::string& text) { return outside(text, 500); });
 }
 
-Json finding_json(const History& history, const Finding& finding) {
-  Json json{{"class", finding.detector},
-            {"cause", finding.cause},
-            {"origin", origin_field(finding)},
-            {"sentence", finding.sentence},
-            {"count", finding.count}};
+Json finding_json(const History& history, Finding finding) {
+  for (auto* texts : {&finding.nodes, &finding.evidence, &finding.stack, &finding.consequences}) {
+    for (std::string& text : *texts) text = outside(text, 500);
+  }
+  if (readable_line(finding.key_line) == finding.key_line) finding.key_line.clear();
+  Json json = stored_fields::FieldWriter<Json>::write(finding);
   if (!finding.key.is_null()) json["key"] = key_json(finding.key);
-  if (finding.is_of_nodes() || !finding.nodes.empty()) json["nodes"] = texts_json(finding.nodes);
-  if (finding.time != no_time) json["time"] = in_nanoseconds(finding.time);
-  if (finding.is_of_nodes()) {
-    json["signature"] = finding.signature;
-    if (!finding.fault_before.empty()) json["fault_before"] = finding.fault_before;
-    json["evidence"] = texts_json(finding.evidence);
+  // A finding of the nodes always has these lists.
+  for (const char* list : {"nodes", "evidence"}) {
+    if (finding.is_of_nodes()) json.emplace(list, Json::array());
   }
   if (finding.is_of_program()) json["operations"] = operations_json(history, finding.operations, "core");
-  if (finding.kind != FailureKind::other) json["kind"] = failure_kind_word(finding.kind);
-  if (readable_line(finding.key_line) != finding.key_line) json["log_line"] = finding.key_line;
-  if (finding.follows_skew) json["follows_skew"] = true;
-  if (!finding.advice.empty()) json["advice"] = finding.advice;
-  if (!finding.symptom_of.empty()) json["symptom_of"] = finding.symptom_of;
-  if (!finding.stack.empty()) json["stack"] = texts_json(finding.stack);
-  if (!finding.consequences.empty()) json["consequences"] = texts_json(finding.consequences);
   return json;
 }
 
@@ -380,7 +326,7 @@ std::string render_verdict_json(const Conclusion& conclusion) {
   json.update(
       {{"source", text_or_null(history_file(input))}, {"utc", text_or_null(input.utc)}, {"tool", Json::object()}});
   for (const auto& [name, text] : input.tool) json["tool"][name] = text;
-  json["commands"] = json_list(commands(input), &Command::line);
+  json["commands"] = json_list(conclusion.commands.lines, &CommandLine::line);
   write_details(json, input);
   return json_text(json);
 }

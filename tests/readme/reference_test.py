@@ -104,19 +104,15 @@ class Reference(AsAUser):
         self.assertEqual({name for name in listed if name.removeprefix('ETCDCTL_') not in text}, set())
 
     def test_every_class_of_finding_is_listed(self):
+        """The compiler sees to it that a ClassName has a row. The verifiers spell the names themselves."""
         listed = tables('findings')
-        for table, directory, pattern in [
-                ('Nodes of a live run', 'reports/run', r'(?:\.detector = |named_finding\()"(.*?)"'),
-                ('Linearizability', 'checker/explain', r'(?:\b(?:name|make|naming|named)\(\s*(?:[\w.]+,\s*)?(?:lost \? )?|\.name = )"([a-z-]+)"'),
-                ('Transactions', 'checker/txn/verifier', r'"(G[\w-]+|[a-z]+-[a-z-]+|internal)"'),
-                ('Weaker consistency levels', 'checker/weak', r'(?:Refutation\{|refuted\("\w+", )"(.*?)"'),
-                ('Revisions and watches (mvcc)', 'checker/mvcc', r'(?m)(?:rule_names\{|^ {50,})"([a-z-]+)"[,}]'),
-                ('The simulator', 'reports', r'\{"(I:[A-Z]+|L)", "')]:
-            text = source(directory) + (source('history/notes/raft') + (ROOT / 'history/unreadable_reply.hpp').read_text() if directory == 'reports/run' else '')
-            emitted = set(re.findall(pattern, text))
-            self.assertGreater(len(emitted), 4, table)
-            self.assertEqual(emitted - listed[table], set(), table)
-            self.assertEqual({name for name in listed[table] if f'"{name}"' not in text} - {'not-LEVEL', 'I:NAME', 'H:CLASS'}, set(), table)
+        emitted = set(re.findall(r'"(G[\w-]+|[a-z]+-[a-z-]+|internal)"', source('checker/txn/verifier')))
+        self.assertGreater(len(emitted), 4)
+        self.assertEqual(emitted - listed['Transactions'], set())
+        text = ''.join(map(source, ('checker', 'reports', 'history/notes', 'adapters/run', 'adapters/features/simulator')))
+        text += (ROOT / 'history/unreadable_reply.hpp').read_text()
+        unused = {name for name in set().union(*listed.values()) if f'"{name.removeprefix("I:")}"' not in text}
+        self.assertEqual(unused - {'not-LEVEL', 'I:NAME', 'H:CLASS'}, set(), 'no code detects them')
 
     def test_no_block_of_commands_escapes_the_tests(self):
         for page in [ROOT / 'README.md', *(ROOT / 'docs').rglob('*.md')]:

@@ -27,14 +27,13 @@ CampaignFinding finding(FindingState state) {
   return {.id = "a3f81c02",
           .target = "raft",
           .workload = "register",
-          .anomaly = "stale-read",
+          .example = {.detector = "stale-read", .sentence = "Process 1 read 3."},
           .shape = "partition",
           .state = state,
           .failed = 2,
           .runs = 10,
           .mixes = {"partition"},
-          .sentence = "Process 1 read 3.",
-          .repro = "faultline replay runs/1",
+          .repeat = {"replay", "runs/1"},
           .run_ids = {"00001-raft"}};
 }
 
@@ -51,22 +50,22 @@ TEST(Samples, AMorningWithANewAKnownAFlakyAndAFixedFailure) {
   CampaignReport report = failing_night(FindingState::fresh);
   report.coverage.ok = 4870;
   report.coverage.simulated_runs = 10;
-  report.findings[0].sentence = "Client 1 read r0 = 3 from n1, although write 4 had completed 1.2 s before.";
+  report.findings[0].example.sentence = "Client 1 read r0 = 3 from n1, although write 4 had completed 1.2 s before.";
   report.findings[0].story = "1. n1 is cut off from n2 and n3. (1 s)\n2. n2 is leader in term 3. (2 s)\n";
   CampaignFinding flaky = finding(FindingState::again), known = finding(FindingState::known);
   flaky.id = "b7710e55";
-  flaky.anomaly = "lost-write";
-  flaky.sentence = "Acknowledged write 16 is gone after n1 lost power.";
+  flaky.example.detector = "lost-write";
+  flaky.example.sentence = "Acknowledged write 16 is gone after n1 lost power.";
   flaky.flaky = true;
   flaky.since = "2026-11-18 02:10:00 UTC";
   flaky.nights = flaky.nights_seen = 2;
   known.id = "c0193d4a";
-  known.anomaly = "I:RD";
-  known.sentence = "n1 answered from old data: entry 36 was committed, n1 had applied 34";
+  known.example.detector = "I:RD";
+  known.example.sentence = "n1 answered from old data: entry 36 was committed, n1 had applied 34";
   known.why = "reads are local on purpose";
   known.until = "2026-12-01";
   report.findings.insert(report.findings.end(), {flaky, known});
-  report.gone = {{"d2", "raft", "set", "lost-element", "2026-11-19 02:10:00 UTC", "", 9}};
+  report.gone = {{{.detector = "lost-element"}, "raft", "set", "2026-11-19 02:10:00 UTC", 9}};
   for (const char* utc : {"2026-11-18 02:10:00 UTC", "2026-11-19 02:10:00 UTC"})
     report.nights.push_back({.utc = utc, .verdict = "violated", .runs = 10, .valid = 8, .findings = 2});
   const std::string page = reports::render_campaign_page(report, {});
@@ -82,11 +81,10 @@ CampaignReport hunt_with(std::size_t unmatched, std::size_t matched) {
   for (std::size_t i = 0; i < report.findings.size(); ++i) {
     CampaignFinding& one = report.findings[i];
     one.id = std::to_string(10'000'000 + i);
-    one.cause = i < unmatched ? "lost-write: deposed-leader" : "progress-before-events";
-    one.sentence =
+    one.example.cause = i < unmatched ? "lost-write: deposed-leader" : "progress-before-events";
+    one.example.sentence =
         "Client 1 read r0 = 3 from n1, although write 4 was acknowledged by n2 and had completed 1.2 s before.";
-    if (i >= unmatched)
-      one.sentence.insert(0, "Matches etcd issue #" + std::to_string(i) + ", fixed in 3.4.25, 3.5.8. ");
+    if (i >= unmatched) one.example.known_bug = {"etcd issue #" + std::to_string(i), "fixed in 3.4.25, 3.5.8"};
     one.schedule = "the leader is paused and misses writes, then a non-voter joins, then all nodes lose power";
     one.common_settings = {"snapshot-every=25"};
   }
@@ -111,7 +109,7 @@ TEST(HuntTerminal, FitsOneScreenWithoutCuttingALineAndEndsWithTheVerdict) {
       const std::string text = reports::campaign_for_terminal(report, "hunts/raft/index.html", {.utf8 = true});
       EXPECT_LE(reports::rows_on_screen(text), 30U) << text;
       EXPECT_TRUE(text.ends_with(campaign_headline(report) + "\nreport: hunts/raft/index.html\n")) << text;
-      EXPECT_EQ(has(text, "    faultline replay runs/1\n"), unmatched > 0) << text;
+      EXPECT_EQ(has(text, "    faultline replay hunts/raft/runs/1\n"), unmatched > 0) << text;
       EXPECT_TRUE(has(text, "more; --verbose and the report list them")) << text;
       EXPECT_FALSE(has(text, "…")) << text;
       const std::string whole = reports::campaign_for_terminal(report, "", {.verbose = true});
@@ -148,9 +146,9 @@ TEST(CampaignTerminal, WhatIsNewComesFirstAndAKnownFindingGetsOneLineInEachForma
   report.nights.emplace_back();
   report.comparison.emplace();
   report.findings.insert(report.findings.end(), {finding(FindingState::known), finding(FindingState::fresh)});
-  report.findings[1].anomaly = "lost-write";
-  report.findings[1].sentence = "Write 16 is gone.";
-  report.findings[2].cause = "follower";
+  report.findings[1].example.detector = "lost-write";
+  report.findings[1].example.sentence = "Write 16 is gone.";
+  report.findings[2].example.cause = "follower";
   const std::string summary = render_campaign_markdown(report);
   for (const std::string& text : {reports::campaign_for_terminal(report, "index.html", {.utf8 = true}),
                                   summary.substr(0, summary.find("<details>")), render_campaign_annotations(report)}) {
@@ -168,7 +166,7 @@ TEST(CampaignSentence, FaultsThatWereNeverInjectedAreNotHiddenByThoseThatWere) {
   EXPECT_TRUE(has(campaign_sentence(report), "; 49 of 59 faults took effect."));
   report.properties[0].count = 59;
   const auto fault = [](const char* name, const char* reason) {
-    return TestGoal{.area = TestGoal::Area::fault, .name = name, .reason = reason};
+    return TestGoal{.area = TestGoal::Area::fault, .name = name, .reason = reason, .id = TestGoal::Id::fault};
   };
   report.tested = {
       {"a", {fault("clock", "never injected"), fault("disk", "never injected"), fault("kill", "no effect")}},
@@ -200,9 +198,9 @@ TEST(CampaignPage, OffersTheTableThatAcceptsAFailure) {
   CampaignReport report = failing_night(FindingState::fresh);
   CampaignFinding& crash = report.findings[0];
   crash.target = "kv";
-  crash.anomaly = "crashed";
-  crash.shape = R"(panic: "a\b")";
-  crash.is_of_nodes = true;
+  crash.example.detector = "crashed";
+  crash.shape = crash.example.signature = R"(panic: "a\b")";
+  crash.example.origin = Origin::nodes;
   EXPECT_NE(reports::render_campaign_page(report, {})
                 .find("[[known]]\ntarget = &quot;kv&quot;\nclass = &quot;crashed&quot;\n"
                       R"(signature = &quot;panic: \&quot;a\\b\&quot;&quot;)"),
@@ -249,7 +247,8 @@ TEST(CampaignVerdict, OfOneThatIsGoingOnOnlyFailuresAreCertain) {
   EXPECT_EQ(campaign_exit_code(report), 2);
   EXPECT_EQ(campaign_headline(report), "… Still running; no finding so far");
   report.cells[0].violated = 1;
-  report.findings.push_back({.id = "1", .target = "raft", .workload = "register", .anomaly = "stale-read"});
+  report.findings.push_back(
+      {.id = "1", .target = "raft", .workload = "register", .example = {.detector = "stale-read"}});
   EXPECT_EQ(campaign_exit_code(report), 1);
   EXPECT_EQ(campaign_headline(report), "✗ Still running; so far 1 finding");
 }
@@ -277,15 +276,16 @@ CampaignReport hostile_night() {
   const std::string evil = "</style><script>alert(1)</script>\n::error::x `|` \x1b[31m\xff %0A \"'&";
   CampaignReport report = failing_night(FindingState::fresh);
   CampaignFinding& f = report.findings[0];
-  for (std::string* text : {&f.target, &f.workload, &f.anomaly, &f.shape, &f.why, &f.until, &f.sentence, &f.story,
-                            &f.repro, &f.shrunk, &f.first_failing, &f.since})
+  for (std::string* text :
+       {&f.target, &f.workload, &f.example.detector, &f.shape, &f.why, &f.until, &f.example.sentence, &f.story,
+        &f.repeat.path, &f.repeat.system, &f.canary, &f.example.known_bug.name, &f.shrunk, &f.first_failing, &f.since})
     *text = evil;
   f.mixes = {evil};
   f.run_ids = {evil, evil};
   f.page = "javascript:alert(1)";
   report.cells[0].target = report.cells[0].workload = report.cells[0].nemesis = evil;
   report.canaries = {{.name = evil, .expected = evil, .runs = 1, .done = 1, .found = 0, .otherwise = evil}};
-  report.gone = {{evil, evil, evil, evil, evil, evil + "."}};
+  report.gone = report.not_retested = {{{.detector = evil, .cause = evil + "."}, evil, evil, evil}};
   report.known_unseen = {{evil, evil, evil, evil, evil}};
   report.nights = {{.utc = evil, .verdict = evil, .runs = 1}};
   report.coverage.faults[evil] = {.runs = 1, .bit = 0};

@@ -6,6 +6,7 @@
 #include "history/base/long_durations.hpp"
 #include "reports/causes.hpp"
 #include "reports/outcome.hpp"
+#include "tests/support/stored_verdict.hpp"
 
 namespace faultline {
 namespace {

@@ -1,8 +1,8 @@
 // The page as a document: well-formed, accessible in structure, consistent with verdict.json, and closed to everything outside.
 #include "history/base/sha256.hpp"
 #include "markup.hpp"
+#include "reports/commands.hpp"
 #include "reports/html/style_sheet.hpp"
-#include "reports/run_page/page_commands.hpp"
 #include "reports/story.hpp"
 #include "samples.hpp"
 
@@ -208,7 +208,8 @@ TEST(Html, OfferedCommandsAreThoseOfTheStory) {
       if (e.tag == "code" && has_class(e, "cmd")) shown.push_back(e.text);
     }
     std::vector<std::string> wanted;
-    for (const reports::Command& command : reports::page_commands(page.input).commands) wanted.push_back(command.line);
+    for (const reports::CommandLine& command : reports::commands_from_page(page.input).lines)
+      wanted.push_back(command.line);
     EXPECT_EQ(shown, wanted) << page.name;
     const bool replays = std::any_of(shown.begin(), shown.end(),
                                      [](const std::string& c) { return c.find("replay") != std::string::npos; });

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "samples.hpp"
+#include "tests/support/stored_verdict.hpp"
 
 namespace faultline {
 namespace {

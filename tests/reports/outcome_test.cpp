@@ -7,6 +7,7 @@
 #include "reports/identity.hpp"
 #include "reports/outcome.hpp"
 #include "samples.hpp"
+#include "tests/support/stored_verdict.hpp"
 
 namespace faultline {
 namespace {

@@ -7,6 +7,7 @@
 #include "reports/campaign_report.hpp"
 #include "reports/outcome.hpp"
 #include "samples.hpp"
+#include "tests/support/stored_verdict.hpp"
 
 namespace faultline {
 namespace {

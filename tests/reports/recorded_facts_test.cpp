@@ -15,6 +15,7 @@
 #include "reports/stored/versions.hpp"
 #include "reports/story.hpp"
 #include "tests/support/paths.hpp"
+#include "tests/support/stored_verdict.hpp"
 
 namespace faultline::reports {
 namespace {

@@ -11,10 +11,10 @@
 #include <string_view>
 #include <vector>
 
+#include "reports/commands.hpp"
 #include "reports/html/html_checks.hpp"
 #include "reports/pictures/run_chart.hpp"
 #include "reports/run/run_account.hpp"
-#include "reports/run_page/page_commands.hpp"
 
 namespace faultline {
 namespace {
@@ -140,7 +140,7 @@ TEST(RunPage, FailedChecksComeFirstAndMostPassedOnesAreFolded) {
 
 Texts page_command_lines(const ReportInput& input) {
   Texts lines;
-  for (const reports::Command& command : reports::page_commands(input).commands) lines.push_back(command.line);
+  for (const reports::CommandLine& command : reports::commands_from_page(input).lines) lines.push_back(command.line);
   return lines;
 }
 
@@ -151,14 +151,14 @@ TEST(PageCommands, AreRelativeToThePage) {
   input.program = "../bin/faultline";
   EXPECT_EQ(page_command_lines(input), (Texts{"faultline replay .", "faultline check history.jsonl --model register",
                                               "faultline verify history.jsonl certificate.json"}));
-  EXPECT_EQ(reports::page_commands(input).directory,
+  EXPECT_EQ(reports::commands_from_page(input).directory,
             "Run it in the directory of this page. The program was /home/ann/bin/faultline.");
-  EXPECT_TRUE(reports::commands(input).front().line.ends_with("my store/runs/1'"));
+  EXPECT_TRUE(reports::commands_from_anywhere(input).lines.front().line.ends_with("my store/runs/1'"));
 }
 
 TEST(PageCommands, OfABundleReplayItsOwnCopyOfTheSystem) {
   samples::Sample sample = samples::survived();
-  if (sample.input.run) sample.input.run->repeat = "faultline replay /home/ann/store/runs/1 --system kv.toml --confirm";
+  if (sample.input.run) sample.input.run->repeat = {"replay", "/home/ann/store/runs/1", {"--confirm"}, "kv.toml"};
   EXPECT_EQ(page_command_lines(sample.input).at(0), "faultline replay . --confirm");
 }
 
@@ -167,7 +167,7 @@ TEST(PageCommands, RepeatADeploymentWhereItsCommandWorks) {
   const Texts lines = page_command_lines(sample.input);
   EXPECT_EQ(lines.at(0), "faultline replay /home/ann/store/runs/1");
   EXPECT_EQ(lines.at(1), "faultline check history.jsonl --model register");
-  EXPECT_NE(reports::page_commands(sample.input).directory.find("where this run began"), std::string::npos);
+  EXPECT_NE(reports::commands_from_page(sample.input).directory.find("where this run began"), std::string::npos);
 }
 
 TEST(PageCommands, NameAHistoryElsewhereByItsWholePath) {

@@ -228,7 +228,7 @@ Sample lost_update() {
   v.reason = a.sentence;
   sample.input = base_input(h);
   sample.input.source = "two sessions.jsonl";
-  sample.input.model_options = "--failed-cas observe";
+  sample.input.model_options = {"--failed-cas", "observe"};
   sample.input.verdict = std::move(v);
   return sample;
 }
@@ -301,7 +301,7 @@ Sample two_holders() {
   sample.input.run = run_info();
   sample.input.run->workload = "lock";
   sample.input.run->directory = "runs/lock-pause/20261120T021406Z";
-  sample.input.run->repeat = "faultline run runs/lock-pause/20261120T021406Z/run.toml";
+  sample.input.run->repeat = {"run", "runs/lock-pause/20261120T021406Z/run.toml"};
   sample.input.verdict = std::move(v);
   return sample;
 }
@@ -607,9 +607,9 @@ Sample hostile(const std::string& text) {
   sample.input.run->versions = {{text, text}};
   sample.input.run->artefacts = {{text, text}};
   sample.input.run->logs = {{text, text, {{ms(1), text}, {ms(3), text}}}};
-  sample.input.run->repeat = text;
-  sample.input.source = sample.input.model_options = sample.input.utc = sample.input.failure = sample.input.vacuous =
-      text;
+  sample.input.run->repeat = {text, text, {text}, text};
+  sample.input.model_options = {text};
+  sample.input.source = sample.input.utc = sample.input.failure = sample.input.vacuous = text;
   sample.input.report_path = sample.input.minimal_path = sample.input.certificate_path = text;
   sample.input.tool = {{text, text}, {"version", text}};
   sample.input.verdict = std::move(v);

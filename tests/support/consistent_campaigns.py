@@ -19,7 +19,7 @@ def problems(directory: pathlib.Path | str) -> list[str]:
             if {name, *PAGES} <= set(names):
                 result = Result(pathlib.Path(folder), name)
                 found += [f'{folder}: {problem}' for problem in (*common_problems(result), *check(result))]
-        if set(names) == {'summary.md', 'verdict.json'} and '### Reproduce' in pathlib.Path(folder, 'summary.md').read_text():
+        if set(names) == {'summary.md', 'verdict.json'}:
             found.append(f'{folder}: summary.md has commands for files that were deleted')
     return found
 

@@ -16,6 +16,10 @@ RAFT = tuple(f'adapters/raft/{part}' for part in ('core', 'kv', 'storage', 'host
 PROCFS = 'adapters/live/procfs/procfs.hpp'
 SECRETS = ('adapters/live/secrets/secret_search.hpp', 'adapters/live/secrets/secret_variables.hpp')
 F = 'adapters/features/'
+RUN_READER = 'adapters/run/results/stored_run.hpp'
+# They write, copy or link to a run's verdict by the reader's name for its file.
+USERS_OF_VERDICT_FILE = (RUN_READER, 'adapters/run/results/run_files.cpp', 'adapters/run/record/conclude.cpp',
+                         f'{F}campaign/triage/bundle/bundler.cpp', f'{F}guest/layout.hpp', f'{F}serve/runs.cpp')
 
 # feature: the features that it needs. The core includes none of them, and only FEATURE_LIST names them all.
 FEATURES = {
@@ -61,7 +65,7 @@ ROOMS = {
     'adapters/testing': (('history', 'checker', 'reports', 'adapters/platform'), False),
     'adapters/options': (('history', 'checker', 'workloads', 'nemesis', 'adapters/platform', 'adapters/etcd/row.hpp',
                           'adapters/raft/control/row.hpp', 'adapters/live/faultline/live/target_row.hpp',
-                          *SECRETS, 'adapters/description/starter_languages.hpp'), False),
+                          *SECRETS, 'adapters/description/starter_languages.hpp', RUN_READER), False),
     'adapters/run/model_program': (('history', 'checker', 'adapters/platform'), False),
     'adapters/run/results': (('history', 'checker', 'reports', 'adapters/platform', 'adapters/run/model_program', *SECRETS), False),
     'adapters/run': (('history', 'checker', 'workloads', 'nemesis', 'reports', 'adapters/platform', 'adapters/run/results',
@@ -293,6 +297,15 @@ def check_unique_types(files, findings):
                     findings.append(f'{path}:{number}: {first[name]} also defines {name}; rename one')
 
 
+def check_one_reader(files: dict[str, str], findings: list[str]) -> None:
+    """A sentence may point to the file, but no other string may be its name or end a path with it."""
+    for path, text in files.items():
+        for number, line in enumerate([] if path.startswith('tests/') else strip_comments(text).split('\n'), 1):
+            names_file = path != RUN_READER and re.search(r'["/]verdict\.json"', line)
+            if names_file or (path not in USERS_OF_VERDICT_FILE and re.search(r'\bverdict_file\b', line)):
+                findings.append(f'{path}:{number}: only {RUN_READER} opens the verdict of a run; use StoredRun')
+
+
 def main():
     root = pathlib.Path(sys.argv[1])
     files = dict(sources(root))
@@ -302,6 +315,7 @@ def main():
     check_shape(files, findings)
     check_early_returns(files, findings)
     check_unique_types(files, findings)
+    check_one_reader(files, findings)
     for finding in findings:
         print(finding)
     print(f'{len(files)} files, {len(findings)} findings')

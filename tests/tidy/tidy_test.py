@@ -48,6 +48,13 @@ class Tidy(unittest.TestCase):
             text = namespace + '\nstruct Choice {};\n}  // namespace\n'
             self.assertEqual(findings({'history/x.cpp': text, 'checker/x.cpp': text})[0], code)
 
+    def test_only_one_reader_names_the_verdict_of_a_run(self):
+        for name in ('"verdict.json"', 'run + "/verdict.json"', 'runner::verdict_file'):
+            self.expect('adapters/cli/x.cpp', f'auto text = read_file({name});\n', 'use StoredRun')
+        allowed = {'adapters/cli/x.cpp': 'auto text = "and 3 more, in verdict.json";\n',
+                   'adapters/run/results/stored_run.hpp': '// Prose.\n#pragma once\nauto verdict_file = "verdict.json";\n'}
+        self.assertEqual(findings(allowed)[0], 0)
+
     def test_an_arrow_that_points_upwards_is_found(self):
         self.expect('history/x.cpp', '#include <faultline/checker.hpp>\n', 'history may not include checker')
 

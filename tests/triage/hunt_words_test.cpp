@@ -3,11 +3,11 @@
 
 #include <unistd.h>
 
+#include <faultline/command.hpp>
 #include <faultline/grudge.hpp>
 #include <filesystem>
 #include <fstream>
 
-#include "adapters/features/campaign/moved_pages.hpp"
 #include "adapters/features/suite/hunt/activity.hpp"
 #include "nemesis/episode_words.hpp"
 #include "reports/stored/test_steps.hpp"
@@ -45,21 +45,12 @@ TEST(HuntActivity, TellsTheEpisodeThatBeganLast) {
   std::filesystem::remove_all(run);
 }
 
-TEST(MovedPages, CommandsForCiNameTheCampaignFromTheWorkingDirectory) {
-  const auto command_for = [](const std::string& folder) {
-    const CampaignReport report{.findings = {{.repro = "faultline replay '" + folder + "/findings/1'"}},
-                                .folder = folder};
-    return with_relative_commands(report).findings.front().repro;
-  };
-  EXPECT_EQ(command_for(std::filesystem::current_path() / "last night"), "faultline replay 'last night/findings/1'");
-  EXPECT_EQ(command_for("/far away"), "faultline replay '/far away/findings/1'");
-}
-
-TEST(MovedPages, SoDoesTheCommandOfAShrunkRun) {
-  const std::string folder = std::filesystem::current_path() / "night";
-  const CampaignReport report{.findings = {{.story = "faultline run " + folder + "/shrunk/run.toml"}},
-                              .folder = folder};
-  EXPECT_EQ(with_relative_commands(report).findings.front().story, "faultline run night/shrunk/run.toml");
+TEST(Commands, NameTheirPathFromWhereTheReaderStands) {
+  const Command replay{.verb = "replay", .path = "findings/1", .options = {"--confirm"}, .system = "my kv"};
+  EXPECT_EQ(command_line("faultline", replay), "faultline replay findings/1 --system 'my kv' --confirm");
+  EXPECT_EQ(command_line("./faultline", {"run", "shrunk/run.toml"}, "last night"),
+            "./faultline run 'last night/shrunk/run.toml'");
+  EXPECT_EQ(command_line("faultline", {"replay", "/far away"}, "night"), "faultline replay '/far away'");
 }
 
 TEST(HuntActivity, NamesOnlyTheMainPartOfAnEpisode) {

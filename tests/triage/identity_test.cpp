@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "adapters/features/campaign/ledger/earlier.hpp"
-#include "adapters/features/campaign/ledger/triage.hpp"
+#include "adapters/features/campaign/ledger/result.hpp"
 #include "reports/outcome.hpp"
 
 namespace faultline::campaign {
@@ -112,9 +112,11 @@ class Tally : public testing::Test {
   }
 
   CampaignReport report() const {
-    Triage triage(matrix_, {}, "2026-06-01", "hunt");
-    for (const Record& record : records_) triage.add(record);
-    return triage.report();
+    return result_of(matrix_, {{.header = {.began = "2026-06-01"}, .records = records_}}).value().report;
+  }
+  std::vector<reports::FindingTrend> trends_after(const std::vector<PastCampaign>& earlier) const {
+    CampaignReport tonight = report();
+    return compare(tonight, earlier);
   }
 
   Matrix matrix_ = read_matrix("hunt.toml", "hunt.target = \"etcd\"").value();
@@ -127,7 +129,7 @@ TEST_F(Tally, ARunIsKnownOnlyIfAllItsFindingsAre) {
   EXPECT_EQ(campaign_exit_code(report()), 0);
   add({deposed, restarted});
   EXPECT_EQ(campaign_exit_code(report()), 1);
-  EXPECT_EQ(report().findings.at(0).cause, "restarted");
+  EXPECT_EQ(report().findings.at(0).example.cause, "restarted");
   EXPECT_EQ(report().findings.at(1).failed, 2U);
 }
 
@@ -138,7 +140,7 @@ TEST_F(Tally, AnOldFindingKeepsItsIdAndTakesOneCause) {
   add({restarted});
   const std::vector<CampaignFinding> findings = report().findings;
   ASSERT_EQ(findings.size(), 2U);
-  EXPECT_EQ(std::tie(findings[0].id, findings[0].cause, findings[0].failed),
+  EXPECT_EQ(std::tie(findings[0].id, findings[0].example.cause, findings[0].failed),
             std::tuple(finding_id("etcd", without_cause(deposed)), deposed.cause, 2U));
   EXPECT_EQ(std::tie(findings[1].id, findings[1].failed), std::tuple(finding_id("etcd", restarted), 3U));
 }
@@ -162,7 +164,7 @@ TEST_F(Tally, TheRateIsAmongTheRunsThatCouldShowIt) {
 TEST_F(Tally, AnAnomalyBesideACrashStaysAFindingAndNamesIt) {
   const auto companions = [&] {
     const std::vector<CampaignFinding> findings = report().findings;
-    return findings.at(findings.at(0).is_of_nodes ? 1 : 0).only_with;
+    return findings.at(findings.at(0).example.is_of_nodes() ? 1 : 0).only_with;
   };
   add({deposed, panic});
   EXPECT_EQ(companions(), std::vector{panic.cause});
@@ -182,16 +184,16 @@ TEST_F(Tally, ANightThatDidNotRunTheTargetDoesNotCountAsFreeOfAFinding) {
   PastCampaign without_findings = with_deposed;
   without_findings.findings.clear();
   PastCampaign of_other_target = without_findings;
-  of_other_target.cells = {"other × register × kill"};
+  of_other_target.conditions.at(0).target = "other";
   records_[0].findings = {restarted};
-  const auto trends = finding_trends(report(), {with_deposed, of_other_target, without_findings});
+  const auto trends = trends_after({with_deposed, of_other_target, without_findings});
   ASSERT_EQ(trends.size(), 2U);
   EXPECT_EQ(trends[0].cause, restarted.cause);
   EXPECT_EQ(trends[0].nights, (std::vector{not_seen, not_tested, not_seen, seen}));
   EXPECT_EQ(trends[1].cause, deposed.cause);
   EXPECT_EQ(trends[1].nights, (std::vector{seen, not_tested, not_seen, not_seen}));
   const std::vector<PastCampaign> many(40, with_deposed);
-  EXPECT_EQ(finding_trends(report(), many).at(0).nights.size(), reports::most_nights_shown);
+  EXPECT_EQ(trends_after(many).at(0).nights.size(), reports::most_nights_shown);
 }
 
 TEST_F(Tally, AnEarlierCampaignMatchesByCauseAndOneWithoutCausesByClass) {
@@ -202,7 +204,7 @@ TEST_F(Tally, AnEarlierCampaignMatchesByCauseAndOneWithoutCausesByClass) {
   compare(tonight, {past});
   EXPECT_EQ(tonight.findings.at(0).state, FindingState::fresh);
   EXPECT_NE(render_campaign_markdown(tonight).find("not seen in 1 run"), std::string::npos);
-  past.findings.at(0).cause.clear();
+  past.findings.at(0).example.cause.clear();
   tonight = report();
   compare(tonight, {past});
   EXPECT_EQ(tonight.findings.at(0).state, FindingState::again);

@@ -15,7 +15,7 @@ Matrix night_of(const std::string& targets, const std::string& seeds) {
 
 TEST(TestedPrograms, AreThoseThatTheRunsHaveRecordedWithEachRelease) {
   const Matrix matrix = night_of("['etcd', 'sim']", "1..3");
-  FindingTally tally(matrix, "2026-06-01", "night");
+  FindingTally tally(matrix, "2026-06-01");
   const auto add_run = [&](std::size_t index, int exit_code, const std::string& program) {
     const std::string printed =
         R"({"schema":1,"verdict":"valid","exit_code":0,"versions":{"program":")" + program + "\"}}";

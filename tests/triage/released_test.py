@@ -5,7 +5,9 @@ test and a campaign history by commit 0b0b26db. released/unnamed-faults is a cam
 released/certificates has histories with their certificates by commit 86842b31, in the formats of c4b767be. prices.counted.json is one
 of them without its prices, as 8f83157c wrote such a core. tests/reports/recorded_facts_test.cpp reads released/verdicts.
 released/0.1 has a simulated run by commit b36a918. released/0.4 has a suite's result, a run with a message log, and a record of data
-that a run left in a store, by commit 296a7b63. released/0.5 has the shards of a suite by commit f10de088. Their paths were replaced.
+that a run left in a store, by commit 296a7b63. released/0.5 has the shards of a suite by commit f10de088. released/0.9 has the
+shards and the history of a night, and the shards and the merge of a suite, by commit 35a67909, in the formats of 0b510666. Their paths
+were replaced.
 """
 import json
 import shutil
@@ -97,3 +99,23 @@ class Released(WithStore):
         self.expect('faultline merge 0.5/shard1 0.5/shard2 --out merged', 1, 'A deposed leader served a stale read')
         states = {test['name']: test['state'] for test in json.loads(self.read('merged/suite.json'))['tests']}
         self.assertEqual(states, {'restart': 'passed', 'old-leader-read': 'failed'})
+
+    def test_the_shards_of_a_night_of_0_9_merge_with_the_same_ids_into_one_entry_of_the_history(self):
+        for shards in ('0.9/shard1 0.9/shard2', '0.9/shard2 0.9/shard1 0.9/shard2'):
+            merged = json.loads(self.sh(f'faultline merge {shards} --history {self.folder}/0.9/nights --json', 1))
+            self.assertEqual(([one['id'] for one in merged['findings']], merged['done']), (['6d1cf188', '97bfa543'], 3))
+        self.assertEqual(len(list(self.folder.glob('0.9/nights/*'))), 1)
+
+    def test_the_findings_of_a_night_of_0_9_are_not_new(self):
+        self.sh('cp 0.9/night.toml .')
+        result = json.loads(self.sh('faultline campaign night.toml --out tonight --history 0.9/nights --json', 1))
+        self.assertLessEqual({one['id'] for one in result['findings']}, {'6d1cf188', '97bfa543'})
+        self.assertEqual(result['new'], 0, result)
+
+    def test_the_shards_of_a_suite_of_0_9_merge_with_the_same_id(self):
+        merged = json.loads(self.sh('faultline merge 0.9/suite1 0.9/suite2 --json', 1))
+        self.assertEqual([(one['id'], one['tests']) for one in merged['findings']], [('4b3d6080', ['current-reads'])])
+
+    def test_a_suite_of_0_9_is_a_baseline(self):
+        result = json.loads(self.sh('faultline suite --target raft --test current-reads:cut-leader --reads index --baseline 0.9/baseline --json'))
+        self.assertEqual(result['comparison']['fixed'], ['current-reads'])

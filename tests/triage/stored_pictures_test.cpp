@@ -22,8 +22,7 @@ std::string caption_for(const std::string& cause_of_bundle) {
   CampaignReport report;
   CampaignFinding& finding = report.findings.emplace_back();
   finding.id = "f";
-  finding.anomaly = "lost-write";
-  finding.cause = "lost-write: restarted";
+  finding.example = {.detector = "lost-write", .cause = "lost-write: restarted"};
   finding.page = "findings/f/report.html";
   const auto pictures = stored_pictures(report, hunt, {});
   std::filesystem::remove_all(hunt);

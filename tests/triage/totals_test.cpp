@@ -5,16 +5,19 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ranges>
 #include <string>
 
-#include "adapters/features/campaign/ledger/triage.hpp"
-#include "adapters/features/setup/reference/finding_classes.hpp"
+#include "adapters/features/campaign/ledger/goal_sums.hpp"
+#include "adapters/features/campaign/ledger/result.hpp"
 #include "adapters/features/suite/hunt/hunt_state.hpp"
 #include "adapters/features/suite/planning/blame.hpp"
+#include "history/finding_classes.hpp"
 #include "reports/campaign/campaign_lines.hpp"
 #include "reports/campaign/campaign_words.hpp"
 #include "reports/finding_title.hpp"
 #include "reports/words.hpp"
+#include "tests/support/stored_verdict.hpp"
 
 namespace faultline::campaign {
 namespace {
@@ -29,7 +32,7 @@ Record random_record(Rng& rng) {
   record.ok = rng.below(1000);
   record.operations = record.ok + rng.below(100);
   record.leader_changes = 1 + rng.below(9);
-  record.goals = {{.name = "model", .attempts = 1, .count = 1}};
+  record.goals = {{.name = "model", .attempts = 1, .count = 1, .id = TestGoal::Id::model}};
   const std::uint64_t effective = rng.below(20);
   const Duration slowest = std::chrono::milliseconds(1 + rng.below(5000));
   record.properties = {{.id = "faults", .claim = "F", .count = effective, .attempts = effective + 1},
@@ -42,13 +45,13 @@ TEST(Totals, AreTheSumsOfWhatTheStoredRunsSay) {
     Rng rng(seed);
     Matrix matrix =
         read_matrix("m.toml", "name = 'm'\n[matrix]\ntarget = 'etcd'\nnemesis = 'kill'\nseeds = '1..40'").value();
-    Triage triage(matrix, {}, "2026-06-01", "night");
+    Attempts stored;
     std::uint64_t ok = 0, operations = 0, effective = 0, faults = 0, failed = 0, finished = 0;
     Duration slowest{};
     for (const RunSpec& run : matrix.runs) {
       Record record = random_record(rng);
       record.index = run.index;
-      triage.add(record_from(to_line(record, true)).value());
+      stored.records.push_back(record_from(to_line(record, true)).value());
       if (record.outcome == Outcome::broken) continue;
       ++finished;
       failed += record.findings.size();
@@ -58,7 +61,7 @@ TEST(Totals, AreTheSumsOfWhatTheStoredRunsSay) {
       faults += record.properties[0].attempts;
       slowest = std::max(slowest, record.properties[1].slowest);
     }
-    const CampaignReport report = triage.report();
+    const CampaignReport report = result_of(matrix, {stored}).value().report;
     const std::string totals = reports::grouped(ok) + " of " + reports::grouped(operations) +
                                " operations succeeded; " + std::to_string(effective) + " of " + std::to_string(faults) +
                                " faults took effect.";
@@ -76,7 +79,7 @@ TEST(Totals, AHuntMustSeeAFailoverSucceedOnlyIfThatHasALimit) {
     GoalSums sums(matrix);
     Record record{.outcome = Outcome::valid};
     record.index = 0;
-    record.goals = {{.name = "model", .attempts = 1, .count = 1}};
+    record.goals = {{.name = "model", .attempts = 1, .count = 1, .id = TestGoal::Id::model}};
     record.properties = {{.id = "failover", .claim = "M"}};
     sums.add(record);
     record.properties = {{.id = "failover", .claim = "M", .attempts = 1, .limit = limit}};
@@ -91,15 +94,15 @@ TEST(Totals, AHuntHasOneCountOfLeaderChangesAndCallsTheOtherSituationsLowerBound
   state.episodes.situations = {{"new-leader", 4}, {"replaced-entries", 2}};
   CampaignReport report;
   report.coverage.leader_changes = 36;
-  state.amend(report, "hunt");
+  state.amend(report);
   const std::vector<HuntSituation> situations = report.hunt.value_or(HuntSummary()).situations;
   EXPECT_EQ(reports::frequency_text(situations.at(0)), "36 times");
   EXPECT_EQ(reports::frequency_text(situations.at(1)), "at least 2 times");
 }
 
 TEST(FindingTitles, EachDocumentedClassHasOneInPlainWords) {
-  for (const auto& [part, name, meaning] : cli::finding_classes) {
-    const std::string title = finding_title(std::string_view(name) == "H:CLASS" ? "H:stale-read" : name, "");
+  for (const std::string_view name : class_rows::all | std::views::transform(&FindingClass::name)) {
+    const std::string title = finding_title(name == "H:CLASS" ? "H:stale-read" : name, "");
     EXPECT_FALSE(title.starts_with("The history has an anomaly")) << name;
     EXPECT_TRUE(title.front() >= 'A' && title.front() <= 'Z' && title.find(' ') != std::string::npos) << title;
   }
@@ -115,20 +118,21 @@ TEST(FindingTitles, TheCauseNarrowsTheClassDown) {
 }
 
 TEST(FindingTitles, AFindingThatWasStoredWithoutACauseIsNamedByItsSignature) {
-  const CampaignFinding old{.anomaly = "invariant", .shape = "two leaders in a term", .is_of_nodes = true};
+  const CampaignFinding old{
+      .example = {.detector = "invariant", .signature = "two leaders in a term", .origin = Origin::nodes}};
   EXPECT_EQ(finding_title(old), "Two nodes led the same term");
 }
 
 CampaignReport report_of_hunt(std::vector<Record> records) {
   Matrix matrix = read_matrix("m.toml", "name = 'm'\n[hunt]\ntarget = 'etcd'").value();
+  Attempts stored;
   for (Record& record : records) {
     record.run = "run-" + std::to_string(matrix.runs.size());
     record.planned = {1, "episodes", {{"workload", "register"}}};
     add_planned_run(matrix, record);
+    stored.records.push_back(record_from(to_line(record, true)).value());
   }
-  Triage triage(matrix, {}, "2026-06-01", "night");
-  for (const Record& record : records) triage.add(record_from(to_line(record, true)).value());
-  return triage.report();
+  return result_of(matrix, {stored}).value().report;
 }
 
 TEST(Totals, AFaultThatAHuntHasInjectedIsNeitherUntestedNorUnseen) {
@@ -140,7 +144,7 @@ TEST(Totals, AFaultThatAHuntHasInjectedIsNeitherUntestedNorUnseen) {
   CampaignReport report = report_of_hunt({record});
   HuntState state;
   state.walks.walks = 1;
-  state.amend(report, "hunt");
+  state.amend(report);
   const std::string summary = render_campaign_markdown(report);
   EXPECT_EQ(summary.find("never injected"), std::string::npos);
   EXPECT_EQ(summary.find("a node is killed | not seen"), std::string::npos);
@@ -156,10 +160,9 @@ TEST(Totals, ExcusedFailuresTakeOneLine) {
 }
 
 TEST(FindingTitles, ACheckThatASymptomBreaksCitesTheListedFinding) {
-  const CampaignReport report{.findings = {{.anomaly = "diverged",
-                                            .shape = "different digests",
-                                            .is_of_nodes = true,
-                                            .symptoms = {{.detector = "lost-element"}}}}};
+  const CampaignReport report{
+      .findings = {{.example = {.detector = "diverged", .signature = "different digests", .origin = Origin::nodes},
+                    .symptoms = {{.detector = "lost-element"}}}}};
   const std::vector<Property> checks = campaign_properties(report);
   EXPECT_EQ(std::ranges::count(checks, std::vector<std::string>{"The replicas differ"}, &Property::findings), 3);
 }

@@ -6,6 +6,7 @@
 #include "adapters/options/units.hpp"
 #include "adapters/platform/memory_left.hpp"
 #include "adapters/platform/read_file.hpp"
+#include "adapters/run/results/stored_run.hpp"
 #include "checker/durability.hpp"
 #include "checker/hinges.hpp"
 #include "checker/txn/judge.hpp"
@@ -91,8 +92,8 @@ bool is_of_unfinished_run(const std::filesystem::path& history) {
   std::error_code ignored;
   const std::filesystem::path run = history.parent_path();
   if (history.filename() != "history.jsonl" || !std::filesystem::exists(run / "run.toml", ignored)) return false;
-  const auto verdict = read_file(run / "verdict.json");
-  return !verdict || read_outcome(verdict.value()).is_interrupted;
+  const runner::StoredRun stored(run);
+  return !stored.has_verdict() || stored.outcome().is_interrupted;
 }
 
 // A run's history is checked as the run checked it. Its model program is started only for the run's directory, not for
@@ -220,11 +221,8 @@ Result<Checked> check_one(std::vector<std::string> paths, const Request& given, 
   reports::add_broken_rules(input);
   if (interrupts() > 0) input.ending = Ending::interrupted;
   name_requested_files(request, input);
-  const auto repeat = [&](const std::string& flag) {
-    input.model_options += input.model_options.empty() ? flag : " " + flag;
-  };
-  if (request.durable()) repeat("--durable");
-  if (given.engine.is_given()) repeat("--engine " + given.engine());
+  if (request.durable()) input.model_options.emplace_back("--durable");
+  if (given.engine.is_given()) input.model_options.insert(input.model_options.end(), {"--engine", given.engine()});
   // The minimal history, if there is one, is what the reproduce command judges.
   if (!input.minimal_path.empty() && !input.verdict->anomalies.empty())
     input.model_options = meaning_of_native(request);

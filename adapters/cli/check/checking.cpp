@@ -50,8 +50,12 @@ void apply_plain_words(const Request& request, Loaded& loaded, Console& console)
   console.note(read.remarks.back().text);
 }
 
-std::string repeated_model_program(const Request& request) {
-  return "--model-program " + shell_word(model::anchored(request.model_program(), {}));
+void add_given(std::vector<std::string>& words, const Request& request, const OptionList& options) {
+  for (const Option& option : options) {
+    if (option.is_given()) words.insert(words.end(), {fmt::format("--{}", option.name()), option.text()});
+  }
+  if (request.model_program.is_given())
+    words.insert(words.end(), {"--model-program", model::anchored(request.model_program(), {})});
 }
 
 // Below linearizability a write need not precede what follows it in time, so it cannot stand for an initial value.
@@ -173,34 +177,29 @@ CheckOptions recheck_options(const Request& request, const Limits& limits) {
   return options;
 }
 
-std::string meaning_of(const Request& request) {
-  std::vector<std::string> flags;
-  for (const Option& option : OptionList{request.consistency, request.failed_cas, request.nil_read, request.initial,
-                                         request.returns, request.capacity, request.format, request.order}) {
-    if (option.is_given()) flags.push_back(fmt::format("--{} {}", option.name(), shell_word(option.text())));
-  }
-  if (request.model_program.is_given()) flags.push_back(repeated_model_program(request));
-  if (request.fields.is_given()) flags.push_back(repeated_fields(request));
+std::vector<std::string> meaning_of(const Request& request) {
+  std::vector<std::string> words;
+  add_given(words, request,
+            {request.consistency, request.failed_cas, request.nil_read, request.initial, request.returns,
+             request.capacity, request.format, request.order});
+  if (request.fields.is_given()) words.insert(words.end(), {"--fields", repeated_fields(request)});
   for (const Option& option : OptionList{request.independent, request.least_first}) {
-    if (option.is_asked_for()) flags.push_back(fmt::format("--{}", option.name()));
+    if (option.is_asked_for()) words.push_back(fmt::format("--{}", option.name()));
   }
   if (const auto& paths = request.arguments; paths.size() > 1 && request.together()) {
-    flags.emplace_back("--together");
-    for (std::size_t i = 1; i < paths.size(); ++i) flags.push_back(whole_path(paths[i]));
+    words.emplace_back("--together");
+    for (std::size_t i = 1; i < paths.size(); ++i) words.push_back(whole_path(paths[i]));
   }
-  return join(flags, " ");
+  return words;
 }
 
-std::string meaning_of_native(const Request& request) {
-  std::vector<std::string> flags;
-  if (request.failed_cas() == "observe") flags.emplace_back("--failed-cas observe");
-  if (request.nil_read() == "unknown") flags.emplace_back("--nil-read unknown");
-  for (const Option& option : OptionList{request.consistency, request.initial, request.returns, request.capacity}) {
-    if (option.is_given()) flags.push_back(fmt::format("--{} {}", option.name(), shell_word(option.text())));
-  }
-  if (request.least_first()) flags.emplace_back("--least-first");
-  if (request.model_program.is_given()) flags.push_back(repeated_model_program(request));
-  return join(flags, " ");
+std::vector<std::string> meaning_of_native(const Request& request) {
+  std::vector<std::string> words;
+  if (request.failed_cas() == "observe") words.insert(words.end(), {"--failed-cas", "observe"});
+  if (request.nil_read() == "unknown") words.insert(words.end(), {"--nil-read", "unknown"});
+  add_given(words, request, {request.consistency, request.initial, request.returns, request.capacity});
+  if (request.least_first()) words.emplace_back("--least-first");
+  return words;
 }
 
 }  // namespace faultline::cli

@@ -37,7 +37,7 @@ CheckOptions recheck_options(const Request& asked, const Limits& limits);
 
 // The options of `check` that change the meaning of a history, as the reproduce command must repeat them, with the other
 // files that belong to it: of the file itself, and of its native rewriting, where keys are keys.
-std::string meaning_of(const Request& asked);
-std::string meaning_of_native(const Request& asked);
+std::vector<std::string> meaning_of(const Request& asked);
+std::vector<std::string> meaning_of_native(const Request& asked);
 
 }  // namespace faultline::cli

@@ -102,7 +102,7 @@ std::string repeated_fields(const Request& asked) {
     std::error_code ignored;
     if (names_mapping_file(item)) item = std::filesystem::absolute(item, ignored).string();
   }
-  return mapped::as_option(join(items, ","));
+  return join(items, ",");
 }
 
 std::string fields_with(const Request& asked, std::string_view additions) {

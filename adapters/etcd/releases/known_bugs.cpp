@@ -1,5 +1,4 @@
 // The bugs of etcd that findings are matched to, by symptom, condition and release. etcd-known.toml relies on their names.
-#include <fmt/format.h>
 
 #include <algorithm>
 
@@ -10,7 +9,7 @@
 namespace faultline::etcd {
 namespace {
 
-struct KnownBug {
+struct BugRow {
   std::string_view name;
   std::string_view cause;     // empty if the phrases alone identify it
   std::string_view phrases;   // separated by '|'; the sentence or the evidence must have one of them, if there are any
@@ -27,7 +26,7 @@ constexpr std::string_view revision_loss =
     "a member that crashes during a compaction whose newest revisions are deletes";
 
 // The first row that matches is taken.
-constexpr KnownBug known_bugs[] = {
+constexpr BugRow known_bugs[] = {
     {"etcd issue #18667", "refused-write-applied",
      "reads a compacted revision|reads a future revision|had to be refused", "3.7.0",
      "clients that read an old revision in a transaction that also writes; the members then differ for good"},
@@ -82,13 +81,13 @@ std::vector<Release> releases_in(std::string_view list) {
   return releases;
 }
 
-bool lacks_fix(const KnownBug& bug, Release release) {
+bool lacks_fix(const BugRow& bug, Release release) {
   const std::vector<Release> fixes = releases_in(bug.fixed_in);
   const auto nearest = std::ranges::lower_bound(fixes, release.minor, {}, &Release::minor);
   return fixes.empty() || (nearest != fixes.end() && release < *nearest);
 }
 
-bool has_symptom(const KnownBug& bug, const live::Symptom& symptom) {
+bool has_symptom(const BugRow& bug, const live::Symptom& symptom) {
   if (!bug.cause.empty() && bug.cause != symptom.cause) return false;
   if (bug.needs != nullptr && !(symptom.*bug.needs)) return false;
   return bug.phrases.empty() || std::ranges::any_of(split(bug.phrases, '|'), [&](const std::string& phrase) {
@@ -99,17 +98,13 @@ bool has_symptom(const KnownBug& bug, const live::Symptom& symptom) {
 
 }  // namespace
 
-std::string with_known_bug(const live::Symptom& symptom, std::string_view versions) {
-  for (const KnownBug& bug : known_bugs) {
+live::MatchedBug match_known_bug(const live::Symptom& symptom, std::string_view versions) {
+  for (const BugRow& bug : known_bugs) {
     const auto is_affected = [&](Release release) { return release >= bug.since && lacks_fix(bug, release); };
-    if (!has_symptom(bug, symptom) || std::ranges::none_of(releases_in(versions), is_affected)) continue;
-    const std::string fix = bug.fixed_in.empty() ? "with no known fix" : fmt::format("fixed in {}", bug.fixed_in);
-    const char* const full_stop = symptom.sentence.ends_with('.') ? "" : ".";
-    // The name comes first, because lists of findings clip their sentences.
-    return fmt::format("Matches {}, {}. {}{} That bug affects {}.", bug.name, fix, symptom.sentence, full_stop,
-                       bug.affects);
+    if (has_symptom(bug, symptom) && std::ranges::any_of(releases_in(versions), is_affected))
+      return {bug.name, bug.fixed_in, bug.affects};
   }
-  return std::string(symptom.sentence);
+  return {};
 }
 
 }  // namespace faultline::etcd

@@ -1,16 +1,13 @@
 #include "engine.hpp"
 
-#include <faultline/report.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <chrono>
 
 #include "adapters/live/leftovers/mounts.hpp"
-#include "adapters/platform/read_file.hpp"
 #include "attempt.hpp"
 #include "ledger/run_options.hpp"
 
@@ -62,7 +59,7 @@ CampaignEstimate estimate_campaign(const Matrix& matrix, const Shard& shard, con
   double live = 0, simulated = 0, longest = 0;
   std::uint64_t most_working = 0;
   for (const RunSpec& run : matrix.runs) {
-    if (!shard.takes(run.index) || (folder != nullptr && folder->done(run.index))) continue;
+    if (!shard.takes(run.index) || (folder != nullptr && folder->done(run))) continue;
     const RunEstimate one = estimate_of(matrix, run, pace);
     matrix.simulated(run) ? ++estimated.simulated : ++estimated.live;
     (matrix.simulated(run) ? simulated : live) += one.seconds;
@@ -85,24 +82,20 @@ CampaignEngine::CampaignEngine(const Matrix& matrix, const Shard& shard, Campaig
       parallel_(parallel_of(matrix.budget)),
       improving_(matrix.budget, parallel_.all),
       pace_(pace),
-      tally_(matrix, folder.header().began.substr(0, 10), folder.path().string()),
+      tally_(matrix, folder.header().began.substr(0, 10)),
       retention_(matrix, tally_, folder.path(), estimate_campaign(matrix, shard, &folder, pace).working_bytes) {
   for (const RunSpec& run : matrix.runs) {
     if (!shard.takes(run.index)) continue;
     ++of_all_;
-    if (folder.done(run.index)) continue;
+    if (folder.done(run)) continue;
     (matrix.simulated(run) ? simulated_ : live_).push_back(&run);
   }
 }
 
-CampaignEngine::End CampaignEngine::run() {
+PoolEnd CampaignEngine::run() {
   std::chrono::duration<double> in_guests{};
   for (const RunSpec* run : live_) {
-    if (is_deterministic(*run))
-      in_guests +=
-          parse_duration(run->options.contains("time-limit") ? run->options.at("time-limit")
-                                                             : find_option(*find_verb("run"), "time-limit")->fallback)
-              .value();
+    if (is_deterministic(*run)) in_guests += parse_duration(option_of(*run, "time-limit")).value();
   }
   console_.phase("run", fmt::format("{} runs, {} at once, {} of them live", live_.size() + simulated_.size(),
                                     parallel_.all, parallel_.live));
@@ -110,16 +103,7 @@ CampaignEngine::End CampaignEngine::run() {
     tell();
     publish();
   }
-  End end{pool_.end(), proved()};
-  // This process may have stopped before it came to a failure that an earlier one has left.
-  std::vector<const RunSpec*> unfinished(live_.begin(), live_.end());
-  for (const Job& job : jobs_) {
-    if (job.record.outcome != Outcome::invalid) unfinished.push_back(job.spec);
-  }
-  for (const RunSpec* run : unfinished) {
-    if (auto failure = unlisted_failure(matrix_, *run, folder_.path())) end.proved.push_back(std::move(*failure));
-  }
-  std::ranges::sort(end.proved, {}, &Record::index);
+  PoolEnd end = pool_.end();
   if (end.stopped.empty()) end.stopped = out_of_time_;
   // Each guest keeps one core busy.
   if (in_guests.count() > 0 && end.stopped.empty())
@@ -170,7 +154,7 @@ bool CampaignEngine::after_run(Job& job, EndedRun ended) {
   job.record = std::move(ended.record);
   job.folder = std::move(ended.attempt);
   job.directory = ended.directory.string();
-  if (job.record.outcome != Outcome::invalid || job.spec->canary != none) return false;
+  if (std::ranges::all_of(tally_.identify(job.record), &Sighting::is_expected)) return false;
   tell_failure(job);
   return matrix_.budget.candidates > 0 && begin_shrink(job);
 }
@@ -186,36 +170,23 @@ bool CampaignEngine::after_step(Job& job, const EndedJob& ended) {
   improving_.improved(ended.child.elapsed());
   job.allowed = {};
   if (job.step == Step::shrink) return after_shrink(job, ended.child.printed());
-  if (job.step == Step::faults) return after_faults(job, ended.child.printed());
-  return after_version(job, ended);
+  if (job.step == Step::version) return after_version(job, ended);
+  add_faults(job.record, ended.child.printed());
+  return begin_version(job);
 }
 
-// Their commands are left out, since those name the files that are about to be deleted.
-void CampaignEngine::keep_summary(const fs::path& run, const fs::path& to) {
-  if (const auto summary = read_file(run / "summary.md"))
-    (void)write_file(to / "summary.md", markdown_without_commands(summary.value())).ok();
-  const auto text = read_file(run / "verdict.json");
-  auto verdict = nlohmann::ordered_json::parse(text ? text.value() : "", nullptr, /*allow_exceptions=*/false);
-  if (!verdict.is_object()) return;
-  verdict["commands"] = nlohmann::json::array();
-  (void)write_file(to / "verdict.json", verdict.dump(2) + "\n").ok();
-}
-
-// Of a run that is not kept whole, the summary remains.
 void CampaignEngine::keep(Job& job) {
-  std::error_code ignored;
-  const fs::path base = folder_.path() / "runs" / job.spec->id;
   (void)live::remove_tree(job.folder / "versions").ok();
-  if (retention_.keeps(job.record)) {
+  // A simulated run is repeated after a kill. If it does not fail again, only its directory has the finding.
+  const auto has_failed = [&](const fs::path& attempt) {
+    return attempt != job.folder && read_attempt(matrix_, *job.spec, attempt).failure;
+  };
+  const bool hides_failure =
+      job.record.findings.empty() && std::ranges::any_of(attempts_of(folder_.path(), job.spec->id), has_failed);
+  if (retention_.keeps(job.record, hides_failure)) {
     const fs::path kept = job.directory.empty() ? job.folder : fs::path(job.directory);
     job.record.measured.directory = kept.lexically_relative(folder_.path()).string();
-    return;
   }
-  if (!job.directory.empty()) keep_summary(job.directory, base);
-  for (fs::directory_iterator at(base, ignored), last; !ignored && at != last; at.increment(ignored)) {
-    if (at->is_directory(ignored)) (void)live::remove_tree(at->path()).ok();
-  }
-  if (fs::is_empty(base, ignored)) fs::remove(base, ignored);
 }
 
 double CampaignEngine::Mean::of(const std::deque<const RunSpec*>& left, const Matrix& matrix, const Pace& pace) const {
@@ -232,23 +203,11 @@ void CampaignEngine::finish(Job& job) {
   job.record.measured.ended_ms = now_ms();
   keep(job);
   if (auto written = folder_.append(job.record); !written) return pool_.fail_with(written.error());
-  has_news_ = has_news_ || (job.record.outcome == Outcome::invalid && job.spec->canary == none);
+  // Only now does its line stand in for the run.
+  if (job.record.measured.directory.empty()) (void)live::remove_tree(folder_.path() / "runs" / job.spec->id).ok();
+  has_news_ = has_news_ || job.record.outcome == Outcome::invalid;
   running_live_ -= matrix_.simulated(*job.spec) ? 0 : 1;
   jobs_.remove_if([finished = &job](const Job& one) { return &one == finished; });
-}
-
-std::vector<Record> CampaignEngine::proved() const {
-  std::vector<Record> records;
-  for (const Job& job : jobs_) {
-    if (job.record.outcome != Outcome::invalid) continue;
-    Record& record = records.emplace_back(job.record);
-    record.measured.began_ms = job.began_ms;
-    record.measured.ended_ms = now_ms();
-    record.measured.directory =
-        job.directory.empty() ? "" : fs::path(job.directory).lexically_relative(folder_.path()).string();
-  }
-  std::sort(records.begin(), records.end(), [](const auto& a, const auto& b) { return a.index < b.index; });
-  return records;
 }
 
 // At once if there is a failure on it that was not, else now and then. Of a long campaign it takes a while: never more than a twentieth.
@@ -257,7 +216,7 @@ void CampaignEngine::publish() {
   const Duration now = watch_.elapsed();
   if (jobs_.empty() || pool_.has_stopped() || now < next_page_ || (!has_news_ && now < page_written_ + oldest)) return;
   has_news_ = false;
-  publish_(proved());
+  publish_();
   page_written_ = watch_.elapsed();
   next_page_ = page_written_ + (page_written_ - now) * 20;
 }

@@ -14,10 +14,8 @@
 #include <deque>
 #include <functional>
 #include <list>
-#include <optional>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "adapters/platform/progress.hpp"
 #include "adapters/platform/system.hpp"
@@ -59,16 +57,12 @@ Parallel parallel_of(const Budget& budget);
 
 class CampaignEngine {
  public:
-  // Writes the pages of what is done and of failures that are proved but not yet in results.jsonl, in order of the matrix.
-  using Publish = std::function<void(const std::vector<Record>& proved)>;
+  using Publish = std::function<void()>;  // writes the pages
 
   CampaignEngine(const Matrix& matrix, const Shard& shard, CampaignFolder& folder, const Pace& pace, Progress& console,
                  Publish publish);
 
-  struct End : PoolEnd {
-    std::vector<Record> proved;  // failures that were still being made smaller, in order of the matrix
-  };
-  End run();
+  PoolEnd run();
 
  private:
   enum class Step : std::uint8_t { run, shrink, faults, version };
@@ -98,7 +92,6 @@ class CampaignEngine {
   bool after_run(Job& job, EndedRun ended);
   bool after_step(Job& job, const EndedJob& ended);
   bool after_shrink(Job& job, const std::string& printed);
-  bool after_faults(Job& job, const std::string& printed);
   bool begin_shrink(Job& job);
   bool begin_faults(Job& job);
   bool begin_version(Job& job);
@@ -107,9 +100,7 @@ class CampaignEngine {
   // Records and removes the job. After the pool has stopped it stays, and the campaign takes it up when it resumes.
   void finish(Job& job);
   void keep(Job& job);
-  static void keep_summary(const std::filesystem::path& run, const std::filesystem::path& to);
   void tell_failure(const Job& job);
-  [[nodiscard]] std::vector<Record> proved() const;
   void publish();
   // What making failures smaller may still take.
   [[nodiscard]] Duration time_to_improve() const;

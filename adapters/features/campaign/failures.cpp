@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "adapters/platform/read_file.hpp"
-#include "attempt.hpp"
 #include "engine.hpp"
 #include "ledger/run_options.hpp"
 #include "reports/finding_title.hpp"
@@ -31,10 +30,10 @@ std::string duration_words(Duration d) {
 // It names the first run of each finding. The result tells the finding in full.
 void CampaignEngine::tell_failure(const Job& job) {
   has_news_ = true;
-  if (tally_.is_known(job.record)) return;
+  if (tally_.is_accounted_for(job.record)) return;
   ++failed_;
   for (const Sighting& seen : tally_.identify(job.record)) {
-    if (seen.known.is_accepted) continue;
+    if (seen.is_accounted_for()) continue;
     const std::string text =
         fmt::format("{} (run {})", reports::finding_title(seen.finding.detector, seen.finding.cause), job.spec->id);
     if (told_.insert(seen.id).second) {
@@ -69,7 +68,7 @@ bool CampaignEngine::after_shrink(Job& job, const std::string& printed) {
 // Runs it again and again with fewer faults: minutes, which a failure that everybody knows is not worth.
 bool CampaignEngine::begin_faults(Job& job) {
   const RunSpec& spec = *job.spec;
-  const bool known = tally_.is_known(job.record);
+  const bool known = tally_.is_accounted_for(job.record);
   job.allowed = std::min(matrix_.budget.shrink_live, time_to_improve());
   if (matrix_.simulated(spec) || known || job.allowed < worthwhile) return begin_version(job);
   job.step = Step::faults;
@@ -78,11 +77,6 @@ bool CampaignEngine::begin_faults(Job& job) {
   words.insert(words.end(), {"--time-limit", duration_words(job.allowed), "--candidates",
                              std::to_string(matrix_.budget.candidates)});
   return start(job, own_command(std::move(words)), job.allowed + std::chrono::minutes(1));
-}
-
-bool CampaignEngine::after_faults(Job& job, const std::string& printed) {
-  add_faults(job.record, printed);
-  return begin_version(job);
 }
 
 // The first of the versions that fails, by halving: what fails once is taken to fail ever after. The last one is asked first: the failure
@@ -109,7 +103,7 @@ bool CampaignEngine::start_version(Job& job) {
   job.allowed = needed;
   const std::string& path = versions[job.probe].path;
   const bool searched = fs::is_directory(path, ignored);
-  std::vector<std::string> words = child_command(matrix_, with_seed_of(job.directory, *job.spec));
+  std::vector<std::string> words = child_command(matrix_, with_seed_of(job.record, *job.spec));
   words.insert(words.end(), {"--out", (job.folder / "versions").string()});
   ChildCommand command = own_command(std::move(words));
   if (searched) {

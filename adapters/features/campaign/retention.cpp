@@ -15,11 +15,9 @@ Retention::Retention(const Matrix& matrix, const FindingTally& tally, std::files
       kept_bytes_(folder_bytes(runs_)) {}
 
 bool Retention::keeps(const Record& record, bool is_needed) {
-  const bool is_canary = matrix_.runs[record.index].canary != none;
   for (const Sighting& seen : tally_.identify(record)) {
-    // A canary's run, or one whose finding is accepted, does not stand for the runs in which that finding counts.
-    const bool is_expected = is_canary || seen.known.is_accepted;
-    is_needed = finding_ids_.insert(seen.id + (is_expected ? " expected" : "")).second || is_needed;
+    // A run in which a finding is expected or accepted does not stand for the runs in which that finding counts.
+    is_needed = finding_ids_.insert(seen.id + (seen.is_accounted_for() ? " expected" : "")).second || is_needed;
   }
   const std::uint64_t allowance = allowance_for(record);
   if (!is_needed && allowance == 0) return false;
@@ -40,7 +38,7 @@ std::uint64_t Retention::allowance_for(const Record& record) {
   if (record.outcome == Outcome::invalid) {
     const auto has_examples = [&](const Sighting& seen) { return tally_.runs_with(seen.id) >= examples_in_a_hunt; };
     if (is_hunt && std::ranges::all_of(tally_.identify(record), has_examples)) return 0;
-    return matrix_.runs[record.index].canary != none || tally_.is_known(record) ? half : whole;
+    return tally_.is_accounted_for(record) ? half : whole;
   }
   // Nothing but its directory can explain a run without a verdict.
   if (record.outcome != Outcome::valid && !record.vacuous) return half;

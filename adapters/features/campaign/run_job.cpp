@@ -93,6 +93,7 @@ void settle_attempt(JobPool& pool, const Matrix& matrix, const RunJob& job, Ende
     Measured& measured = record.measured;
     const Measured& of_verdict = recorded.failure->measured;
     measured.system = of_verdict.system;
+    measured.seed = of_verdict.seed;
     measured.seconds_check = of_verdict.seconds_check;
     measured.peak_rss_bytes = of_verdict.peak_rss_bytes;
     recorded.failure->measured = measured;
@@ -103,9 +104,12 @@ void settle_attempt(JobPool& pool, const Matrix& matrix, const RunJob& job, Ende
   if (is_broken) pool.require_space(job.campaign, job.disk_bytes);
   const bool is_wanted = job.reports_interrupted_run && pool.end().interrupted && !pool.end().failure;
   if (pool.has_stopped() && !is_wanted) {
-    if (!recorded.is_unchecked) (void)live::remove_tree(ended.attempt.parent_path()).ok();
+    // The earlier attempts of a simulated run may have a finding.
+    if (!recorded.is_unchecked)
+      (void)live::remove_tree(matrix.simulated(job.spec) ? ended.attempt : ended.attempt.parent_path()).ok();
     return;
   }
+  record.is_unchecked = recorded.is_unchecked;
   if (recorded.is_unchecked) {
     record.sentence += "; its history could not be checked";
   } else if (is_broken && may_succeed && !ended.has_met_deadline && !pool.has_stopped() &&
@@ -118,7 +122,7 @@ void settle_attempt(JobPool& pool, const Matrix& matrix, const RunJob& job, Ende
 
 void start_attempt(JobPool& pool, const Matrix& matrix, const RunJob& job, const Measured& so_far) {
   const fs::path attempt =
-      job.campaign / "runs" / job.spec.id / std::to_string(attempts_of(job.campaign, job.spec).size() + 1);
+      job.campaign / "runs" / job.spec.id / std::to_string(attempts_of(job.campaign, job.spec.id).size() + 1);
   const auto finish = [&pool, &matrix, job, so_far, attempt](const EndedJob& child) {
     EndedRun ended{.record = record_of(matrix, job, child, so_far), .attempt = attempt, .directory = {}};
     const bool is_broken = ended.record.outcome == Outcome::broken;
@@ -128,6 +132,7 @@ void start_attempt(JobPool& pool, const Matrix& matrix, const RunJob& job, const
     const auto settle = [&pool, &matrix, job, ended, may_succeed](RecordedAttempt recorded) {
       settle_attempt(pool, matrix, job, ended, may_succeed, std::move(recorded));
     };
+    if (matrix.simulated(job.spec)) return settle({});
     if (ended.record.outcome == Outcome::invalid) return settle(read_attempt(matrix, job.spec, attempt));
     if (!is_broken) return settle({});
     judge_attempt(pool, matrix, job, attempt, settle);
@@ -137,8 +142,9 @@ void start_attempt(JobPool& pool, const Matrix& matrix, const RunJob& job, const
 
 // Only the last attempt can have a finding, since the others were repeated. `otherwise` is called if it has none.
 void judge_leftovers(JobPool& pool, const Matrix& matrix, const RunJob& job, const std::function<void()>& otherwise) {
-  const std::vector<fs::path> attempts = attempts_of(job.campaign, job.spec);
-  if (attempts.empty()) return otherwise();
+  const std::vector<fs::path> attempts = attempts_of(job.campaign, job.spec.id);
+  // A simulated run is repeated, since its directory lacks what it has counted.
+  if (attempts.empty() || matrix.simulated(job.spec)) return otherwise();
   const fs::path& last = attempts.back();
   // A run outlives a campaign that was killed, to tear its cluster down and to write its verdict.
   if (!pool.wait_for_orphan(last) || !pool.wait_for_orphan(check_directory_of(last))) return;
@@ -152,6 +158,7 @@ void judge_leftovers(JobPool& pool, const Matrix& matrix, const RunJob& job, con
     }
     Record record{.index = job.spec.index, .run = job.spec.id};
     record.sentence = "it was broken off, and its history could not be checked";
+    record.is_unchecked = true;
     record.printed_directory = recorded.run.string();
     report_run(job, {.record = std::move(record), .attempt = last, .directory = {}});
   });

@@ -8,7 +8,6 @@
 
 #include "adapters/platform/read_file.hpp"
 #include "reports/campaign/campaign_lines.hpp"
-#include "reports/campaign/campaign_parts.hpp"
 #include "reports/finding_title.hpp"
 
 namespace faultline::campaign {
@@ -17,8 +16,7 @@ namespace {
 namespace fs = std::filesystem;
 
 Value run_report_in(const fs::path& run) {
-  const auto text = read_file(run / "report.json");
-  const auto parsed = text ? parse_json(text.value()) : text.error();
+  const auto parsed = parse_json(read_file(run / "report.json").value_or(""));
   return parsed ? parsed.value() : Value();
 }
 
@@ -31,7 +29,7 @@ bool stays_inside(const fs::path& page) {
 reports::StepPicture picture_in(const Value& stored, const CampaignFinding& finding, const fs::path& run) {
   if (!stored.get("pictures").is_list() || stored.get("pictures").as_list().empty()) return {};
   for (const Value& entry : stored.get("pictures").as_list()) {
-    if (entry.get("cause") == Value(finding.cause)) return reports::stored_picture(entry.get("picture"));
+    if (entry.get("cause") == Value(finding.example.cause)) return reports::stored_picture(entry.get("picture"));
   }
   std::error_code ignored;
   if (!finding.page.starts_with("findings/") && !fs::exists(run / "simulation.json", ignored)) return {};
@@ -39,8 +37,8 @@ reports::StepPicture picture_in(const Value& stored, const CampaignFinding& find
   reports::StepPicture picture = reports::stored_picture(leading.get("picture"));
   // Its last step then contradicts the title above it. A cause may also differ only by masking, or be missing.
   const std::string_view cause = leading.get("cause").is_string() ? leading.get("cause").as_text() : "";
-  if (!finding.cause.empty() &&
-      reports::finding_title(finding.anomaly, cause) != reports::finding_title(finding.anomaly, finding.cause)) {
+  if (!finding.example.cause.empty() && reports::finding_title(finding.example.detector, cause) !=
+                                            reports::finding_title(finding.example.detector, finding.example.cause)) {
     picture.caption += picture.caption.empty() ? "" : " ";
     picture.caption += "In the run that is drawn here, the failure had another cause.";
   }

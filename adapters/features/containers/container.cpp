@@ -104,7 +104,7 @@ std::string Container::end() const {
     std::this_thread::sleep_for(std::chrono::milliseconds(50));
     seen = runtime_.inspect(id_);
   }
-  return seen && seen.value().pid == 0 ? "exited with status " + std::to_string(seen.value().exit_code) : "ended";
+  return seen && seen.value().pid == 0 ? live::end_with_status(static_cast<int>(seen.value().exit_code)) : "ended";
 }
 
 std::string Container::log_tail(std::size_t lines) const {

@@ -9,6 +9,8 @@
 #include <filesystem>
 #include <string>
 
+#include "adapters/run/results/stored_run.hpp"
+
 namespace faultline::deterministic {
 
 inline constexpr const char *init_argument = "guest-init", *harness_role = "harness";
@@ -20,7 +22,7 @@ inline constexpr const char* progress_file = "progress.json";
 inline constexpr const char* ended_file = "ended";  // the command's wait status, written last
 // Copied there from the run directory, in this order.
 inline constexpr std::array results{"history.jsonl", "clock.json",     "nodes",
-                                    "clients",       "landmarks.json", "verdict.json"};
+                                    "clients",       "landmarks.json", runner::verdict_file};
 
 // A mounted directory keeps this many of its parents, each under the name `_`, so that paths like ../lib still work.
 inline constexpr int mounted_parents = 3;

@@ -4,10 +4,11 @@
 
 #include <algorithm>
 #include <chrono>
+#include <faultline/formats.hpp>
 
+#include "adapters/run/results/stored_run.hpp"
 #include "files.hpp"
 #include "history/base/phrases.hpp"
-#include "pages.hpp"
 
 namespace faultline::serve {
 
@@ -15,6 +16,7 @@ namespace {
 
 namespace fs = std::filesystem;
 using nlohmann::json;
+using runner::verdict_file;
 
 constexpr std::size_t most_runs = 20'000;
 constexpr std::uint64_t verdict_limit = std::uint64_t{64} << 20U;
@@ -57,16 +59,13 @@ json seconds_of(const fs::path& root, const std::vector<std::string>& run) {
 }
 
 // Their classes, and their sentences as one text to search in.
-json findings_of(const json& verdict) {
+json findings_of(const runner::StoredRun& run) {
   constexpr std::size_t most_text = 4000;
-  json classes = json::array();
+  std::vector<std::string> classes;
   std::string sentences;
-  for (const auto& [list, name] : {std::pair("anomalies", "class"), std::pair("observed", "detector")}) {
-    for (const json& one : field(verdict, list)) {
-      const json kind = field(one, name), sentence = field(one, "sentence");
-      if (kind.is_string() && std::find(classes.begin(), classes.end(), kind) == classes.end()) classes.push_back(kind);
-      if (sentence.is_string() && sentences.size() < most_text) sentences += sentence.get<std::string>() + " ";
-    }
+  for (const Finding& finding : run.outcome().findings) {
+    if (!std::ranges::contains(classes, finding.detector)) classes.push_back(finding.detector);
+    if (sentences.size() < most_text) sentences += finding.sentence + " ";
   }
   return {{"classes", classes}, {"sentences", sentences}};
 }
@@ -83,6 +82,11 @@ json kinds_of(const json& faults) {
 
 }  // namespace
 
+std::optional<stored::PageResult> result_of_page(const fs::path& root, const std::vector<std::string>& parts) {
+  if (!parts.back().ends_with(".html") && !parts.back().ends_with(".htm")) return std::nullopt;
+  return stored::page_result_in(read_below(root, parts, std::uint64_t{128} << 10U).value_or(""));
+}
+
 void Runs::look(const Parts& folder, Found& found) const {
   std::vector<std::string> folders, pages;
   bool is_run = false, has_history = false;
@@ -91,7 +95,7 @@ void Runs::look(const Parts& folder, Found& found) const {
        entry.increment(error)) {
     const std::string name = entry->path().filename().string();
     if (name.starts_with('.')) continue;
-    is_run = is_run || name == "run.toml" || name == "simulation.json" || name == "verdict.json";
+    is_run = is_run || name == "run.toml" || name == "simulation.json" || name == verdict_file;
     has_history = has_history || name == "history.jsonl";
     if (name.ends_with(".html") || name.ends_with(".htm")) pages.push_back(name);
     if (std::error_code ignored; entry->is_directory(ignored) && !entry->is_symlink(ignored)) folders.push_back(name);
@@ -100,9 +104,10 @@ void Runs::look(const Parts& folder, Found& found) const {
   for (const std::string& name : pages) {
     if (!is_run || name != "report.html") found.pages.push_back(with(folder, name));
   }
-  // The folders of a run hold its nodes' files and its shrunk form.
-  if (is_run && has_history) return;
-  for (const std::string& name : folders) look(with(folder, name), found);
+  // A run's directories hold its nodes' files and its shrunk form, and `runs` those that the commands of its page made.
+  for (const std::string& name : folders) {
+    if (!is_run || !has_history || name == "runs") look(with(folder, name), found);
+  }
 }
 
 json Runs::list_pages(std::vector<Parts> pages) {
@@ -122,7 +127,7 @@ json Runs::list_pages(std::vector<Parts> pages) {
     Remembered& now = known[path] = std::move(known_pages_[path]);
     if (const std::uint64_t stamp = stamp_of(directory_, page); stamp != now.stamp) {
       now = {stamp, {}};
-      if (const auto top = page_top(directory_, page))
+      if (const auto top = result_of_page(directory_, page))
         now.summary = {{"path", path}, {"tone", top->tone}, {"subject", top->subject}, {"headline", top->headline}};
     }
     if (!now.summary.is_null()) listed.push_back(now.summary);
@@ -144,28 +149,19 @@ json Runs::progress_of(const Parts& run) const {
 }
 
 json Runs::summary_of(const Parts& run) const {
-  json summary{{"path", join(run, "/")}};
+  const auto stored =
+      runner::StoredRun::of_text(read_below(directory_, with(run, verdict_file), verdict_limit).value_or(""));
+  const auto stored_field = [&stored](const char* name) { return json::parse(to_json(stored.verdict().get(name))); };
+  json summary{{"path", join(run, "/")}, {"faults", kinds_of(stored_field("faults"))}};
   for (const char* name : {"utc", "verdict", "ending", "headline", "reason", "target", "workload", "nemesis", "seed",
                            "operations", "model", "property"})
-    summary[name] = nullptr;
-  summary["faults"] = json::array();
-  json findings = findings_of(json::object());
-  if (const auto text = read_below(directory_, with(run, "verdict.json"), verdict_limit)) {
-    const json verdict = json::parse(*text, nullptr, false);
-    if (verdict.is_object()) {
-      for (auto& [name, value] : summary.items()) {
-        if (name != "path" && name != "faults") value = field(verdict, name.c_str());
-      }
-      summary["faults"] = kinds_of(field(verdict, "faults"));
-      findings = findings_of(verdict);
-      // Numbers of 64 bits are not JavaScript's.
-      if (summary["seed"].is_number_integer()) summary["seed"] = summary["seed"].dump();
-    }
-  }
-  summary.update(findings);
+    summary[name] = stored_field(name);
+  // Numbers of 64 bits are not JavaScript's.
+  if (summary["seed"].is_number_integer()) summary["seed"] = summary["seed"].dump();
+  summary.update(findings_of(stored));
   summary["seconds"] = seconds_of(directory_, run);
   json files = json::array();
-  for (const char* name : {"report.html", "summary.md", "verdict.json", "report.json", "history.jsonl", "minimal.jsonl",
+  for (const char* name : {"report.html", "summary.md", verdict_file, "report.json", "history.jsonl", "minimal.jsonl",
                            "certificate.json", "schedule.json", "junit.xml", "run.toml"}) {
     if (open_below(directory_, with(run, name))) files.push_back(name);
   }
@@ -188,7 +184,7 @@ json Runs::list() {
   for (const Parts& run : found.runs) {
     const std::string path = join(run, "/");
     const std::uint64_t stamp =
-        stamp_of(directory_, with(run, "verdict.json")) * 1'000'003 + stamp_of(directory_, with(run, "history.jsonl"));
+        stamp_of(directory_, with(run, verdict_file)) * 1'000'003 + stamp_of(directory_, with(run, "history.jsonl"));
     const auto before = known_.find(path);
     Remembered& now = known[path];
     now = before != known_.end() && before->second.stamp == stamp ? before->second : Remembered{stamp, summary_of(run)};

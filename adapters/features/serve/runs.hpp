@@ -13,7 +13,13 @@
 
 #include <nlohmann/json.hpp>
 
+#include "reports/stored/page_result.hpp"
+
 namespace faultline::serve {
+
+// Nullopt unless the file is a page of Faultline.
+std::optional<stored::PageResult> result_of_page(const std::filesystem::path& root,
+                                                 const std::vector<std::string>& parts);
 
 class Runs {
  public:

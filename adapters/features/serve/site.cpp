@@ -2,15 +2,12 @@
 
 #include <faultline/report.hpp>
 
-#include <fmt/format.h>
-
 #include <arpa/inet.h>
 
 #include <algorithm>
 #include <cctype>
 
 #include "history/base/lower_case.hpp"
-#include "pages.hpp"
 #include "zip.hpp"
 
 namespace faultline::serve {
@@ -72,7 +69,7 @@ Answer Site::artefact(const std::vector<std::string>& parts) const {
   if (!file) return refused(404, "no such file of a run");
   Answer answer;
   answer.file = std::move(file);
-  if (parts.back() != "report.html" && !page_top(directory_, parts)) return answer;
+  if (parts.back() != "report.html" && !result_of_page(directory_, parts)) return answer;
   answer.content_type = "text/html; charset=utf-8";
   answer.policy =
       "default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; img-src data:; base-uri 'none'; "

@@ -34,17 +34,9 @@ int campaign_or_hunt(const Request& asked, Console& console) {
 
 int merge_any_shards(const Request& asked, Console& console) {
   if (std::ranges::any_of(asked.arguments, is_suite_directory)) return merge_suite_directories(asked, console);
-  const auto merge_hunt = [&](campaign::Matrix matrix, const std::string& toml,
-                              campaign::CampaignPages pages) -> Result<CampaignReport> {
-    campaign::Matrix there = matrix;
-    if (auto added = add_recorded_runs(there, pages.out); !added) return added.error();
-    if (auto prepared = prepare_merged(pages.out, there, toml); !prepared) return prepared.error();
-    const auto merged = merge_hunts(matrix, asked.arguments, pages);
-    if (!merged) return merged.error();
-    pages.stopped = merged.value().why_unfinished;
-    return write_hunt_pages(matrix, merged.value().state, pages, console);
-  };
-  return merge_command(asked, console, merge_hunt);
+  return merge_command(asked, console, [&](campaign::Matrix plan, const campaign::CampaignPages& pages) {
+    return merge_hunts(std::move(plan), asked.arguments, pages, console);
+  });
 }
 
 }  // namespace

@@ -1,6 +1,5 @@
 // When a Supervisor excuses the failure of a node: for a call that failed in that very process, or for files that a
 // fault has damaged.
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <csignal>
@@ -56,7 +55,7 @@ bool was_aborting(const LogExcerpt& words, const std::vector<std::string>& stack
 bool is_memory_error(const std::string& end, const LogExcerpt& words, const std::vector<std::string>& stack) {
   // A shell or a container's runtime passes a signal on as a status above 128.
   const auto ended_by = [&](int signal) {
-    return end.starts_with(end_by_signal(signal)) || end == fmt::format("exited with status {}", 128 + signal);
+    return end.starts_with(end_by_signal(signal)) || end == end_with_status(128 + signal);
   };
   if (shows_heap_corruption(words)) return true;
   const bool has_faulted = ended_by(SIGSEGV) || ended_by(SIGBUS) || reports_memory_error(words.line) ||

@@ -34,7 +34,7 @@ constexpr auto look_again = std::chrono::milliseconds(1);
 bool wait_until(const std::function<bool()>& condition) { return poll_until(condition, call_limit, look_again); }
 
 std::string describe_end(ChildEnd end) {
-  if (end.signal == 0) return "exited with status " + std::to_string(end.exit_code);
+  if (end.signal == 0) return end_with_status(end.exit_code);
   return end_by_signal(end.signal) + "(" + ::strsignal(end.signal) + ")";
 }
 

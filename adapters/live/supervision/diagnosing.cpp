@@ -20,7 +20,7 @@ namespace {
 // A shell or a container's runtime passes a signal on as a status above 128.
 bool is_native_crash(const std::string& end) {
   return std::ranges::any_of(std::array{SIGSEGV, SIGABRT, SIGBUS, SIGILL, SIGFPE, SIGTRAP, SIGSYS}, [&](int number) {
-    return end.starts_with(end_by_signal(number)) || end == fmt::format("exited with status {}", 128 + number);
+    return end.starts_with(end_by_signal(number)) || end == end_with_status(128 + number);
   });
 }
 

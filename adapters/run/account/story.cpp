@@ -11,13 +11,13 @@
 #include "fault_steps.hpp"
 #include "history/base/phrases.hpp"
 #include "history/client_names.hpp"
+#include "history/finding_classes.hpp"
 #include "history/notes/fault_record.hpp"
 #include "history/notes/faults/leaders.hpp"
 #include "history/notes/node_cause.hpp"
 #include "history/notes/raft/rule_notes.hpp"
 #include "history/notes/stored_fields.hpp"
 #include "nemesis/episode_records.hpp"
-#include "nemesis/fault_timeline.hpp"
 #include "record/run_info.hpp"
 #include "reports/identity.hpp"
 #include "reports/words.hpp"
@@ -28,16 +28,9 @@ namespace {
 
 // What the picture says on the lifelines of the finding's nodes.
 std::string label_of_finding(const Finding& finding) {
-  static const std::map<std::string_view, std::string_view> labels{{"crashed", "crashes"},
-                                                                   {"no-restart", "does not start"},
-                                                                   {"logged", "fatal error"},
-                                                                   {"stalled", "does not serve"},
-                                                                   {"no-failover", "no write"},
-                                                                   {"asserted", "assertion fails"},
-                                                                   {"invariant", "contradicts Raft"},
-                                                                   {"broken-rule", "breaks the rule"}};
-  if (finding.detector == "diverged") return finding.is_lag() ? "stays behind" : "differs";
-  if (labels.contains(finding.detector)) return std::string(labels.at(finding.detector));
+  if (finding.is_lag()) return "stays behind";
+  if (const FindingClass* row = find_class(finding.detector); row != nullptr && row->is_observed())
+    return std::string(row->label);
   std::string words = finding.detector;
   std::ranges::replace(words, '-', ' ');
   return words;

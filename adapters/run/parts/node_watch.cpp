@@ -9,6 +9,7 @@
 
 #include "adapters/live/secrets/masking.hpp"
 #include "history/base/phrases.hpp"
+#include "history/finding_classes.hpp"
 #include "history/unreadable_reply.hpp"
 #include "parts.hpp"
 
@@ -18,11 +19,10 @@ namespace {
 // A service manager or a CI runner that cancels a job signals all of its processes, and so the nodes too.
 bool has_obeyed_interrupt(const SystemEvent& event) {
   const auto ended_by = [&](int signal) {
-    return event.what.starts_with(live::end_by_signal(signal)) ||
-           event.what == "exited with status " + std::to_string(128 + signal);
+    return event.what.starts_with(live::end_by_signal(signal)) || event.what == live::end_with_status(128 + signal);
   };
   return interrupts() > 0 && event.kind == SystemEvent::Kind::exited && event.excuse.empty() &&
-         (ended_by(SIGTERM) || ended_by(SIGINT) || event.what == "exited with status 0");
+         (ended_by(SIGTERM) || ended_by(SIGINT) || event.what == live::end_with_status(0));
 }
 
 class NodeWatch final : public RunPart {
@@ -33,8 +33,8 @@ class NodeWatch final : public RunPart {
     constexpr std::size_t most_damaged_replies = 100;
     const Value& damage = event.extra.get(damaged_reply_field);
     if (!damage.is_string() || ++damaged_replies_ > most_damaged_replies) return;
-    SystemEvent finding{.kind = SystemEvent::Kind::asserted, .time = now, .what = damaged_reply_class};
-    finding.cause = damaged_reply_class;
+    SystemEvent finding{.kind = SystemEvent::Kind::asserted, .time = now, .what = ClassName("damaged-reply")};
+    finding.cause = finding.what;
     if (const Value& node = event.extra.get("node"); node.is_string()) finding.nodes.emplace_back(node.as_text());
     finding.line =
         fmt::format("{} answered a {} of process {} with success, but no value can be read from the reply: {}",

@@ -7,21 +7,19 @@
 #include "account/clues.hpp"
 #include "account/differing_key.hpp"
 #include "account/messages.hpp"
-#include "adapters/platform/read_file.hpp"
-#include "adapters/platform/spelling.hpp"
 #include "evidence.hpp"
 #include "history/base/phrases.hpp"
 #include "history/notes/stored_fields.hpp"
+#include "killed_run.hpp"
 #include "known_bugs.hpp"
-#include "nemesis/short_run.hpp"
 #include "node_logs.hpp"
 #include "online_watch.hpp"
 #include "reports/causes/broken_rules.hpp"
 #include "reports/properties/program_properties.hpp"
-#include "reports/stored/verdict.hpp"
 #include "reports/stored/versions.hpp"
 #include "results/judge.hpp"
 #include "results/run_files.hpp"
+#include "results/stored_run.hpp"
 #include "run_info.hpp"
 #include "workloads/analyses.hpp"
 
@@ -31,67 +29,41 @@ using stored_fields::as_string;
 
 namespace {
 
-// What only the run itself knew: versions, when it began, what was seen meanwhile, how it ended. A run that was killed has left less; that
-// is no error.
-struct Remembered {
-  stored::Versions versions;
-  std::string utc;
-  std::string failure;
-  bool cut_short = false;
-  std::optional<OnlineInfo> online;
-  std::vector<TestGoal> goals = {};
-  std::vector<Property> properties = {};
-};
-
-std::size_t count_in(const Value& object, std::string_view field) {
-  const Value& value = object.get(field);
-  return value.is_integer() && value.as_integer() > 0 ? static_cast<std::size_t>(value.as_integer()) : 0;
-}
-
-Instant instant_in(const Value& object, std::string_view field) {
-  const Value& value = object.get(field);
-  return value.is_integer() ? Instant(Duration(value.as_integer())) : no_time;
-}
-
-std::optional<OnlineInfo> online_in(const Value& verdict) {
-  const Value& seen = verdict.get("online");
-  if (!seen.is_map()) return std::nullopt;
-  OnlineInfo online{.stopped = instant_in(seen, "stopped"),
-                    .keys = count_in(seen, "keys"),
-                    .keys_relaxed = count_in(seen, "keys_relaxed"),
-                    .keys_given_up = count_in(seen, "keys_given_up"),
-                    .reason = as_string(seen.get("reason"))};
-  if (!seen.get("violations").is_list()) return online;
-  for (const Value& found : seen.get("violations").as_list()) {
-    online.violations.push_back({.key = found.get("key"),
-                                 .event = static_cast<EventIndex>(count_in(found, "event")),
-                                 .time = instant_in(found, "time"),
-                                 .found = instant_in(found, "found")});
+OnlineInfo online_in(const Value& seen) {
+  OnlineInfo online;
+  const stored_fields::FieldReader io{seen};
+  io("stopped", online.stopped);
+  io("keys", online.keys);
+  io("keys_relaxed", online.keys_relaxed);
+  io("keys_given_up", online.keys_given_up);
+  io("reason", online.reason);
+  for (const Value& found : items_in(seen.get("violations"))) {
+    OnlineFinding& one = online.violations.emplace_back(found.get("key"));
+    const stored_fields::FieldReader of_one{found};
+    of_one("event", one.event);
+    of_one("time", one.time);
+    of_one("found", one.found);
   }
   return online;
 }
 
-Remembered remembered(const RunDirectory& directory) {
-  Remembered found{.versions = {}, .utc = {}, .failure = {}, .cut_short = true, .online = {}};
-  const auto text = read_file(directory.file("verdict.json"));
-  if (!text) return found;
-  const Value verdict = stored::parse_verdict(text.value());
-  if (verdict.is_null()) return found;
-  const RunOutcome outcome = stored::outcome_in(verdict);
-  found.cut_short = outcome.is_interrupted;
-  found.utc = as_string(verdict.get("utc"));
+// What only the run itself knew: when it began, what was seen meanwhile, and how it ended. A killed run has left nothing.
+ReportInput remembered(const StoredRun& run) {
+  const Value& verdict = run.verdict();
+  ReportInput input{.utc = as_string(verdict.get("utc"))};
   // Files that were missing are written anew, so that error is not remembered.
-  if (as_string(verdict.get("ending")) == "harness-failure") found.failure = outcome.harness_error;
-  found.online = online_in(verdict);
-  found.goals = stored::goals_in(verdict);
-  found.properties = stored::properties_in(verdict);
+  if (as_string(verdict.get("ending")) == "harness-failure") input.failure = run.outcome().harness_error;
+  if (verdict.get("online").is_map()) input.online = online_in(verdict.get("online"));
+  input.goals = run.goals();
+  input.properties = run.properties();
   // The model program is asked again, and may have been corrected since it failed.
-  for (const Property& property : found.properties) {
-    if (reports::is_of_program(property) && property.doubt == found.failure) found.failure.clear();
+  for (const Property& property : input.properties) {
+    if (reports::is_of_program(property) && property.doubt == input.failure) input.failure.clear();
   }
-  std::erase_if(found.properties, reports::is_of_program);
-  found.versions = stored::read_versions(verdict.get("versions"));
-  return found;
+  std::erase_if(input.properties, reports::is_of_program);
+  if (!run.has_verdict() || run.outcome().is_interrupted) input.ending = Ending::interrupted;
+  if (!input.failure.empty()) input.ending = Ending::harness_failure;
+  return input;
 }
 
 void compare_with_online(ReportInput& input, Progress& console) {
@@ -124,9 +96,9 @@ std::optional<Certificate> check_history(const RunConfig& config, ReportInput& i
     input.ending = Ending::harness_failure;
     return std::nullopt;
   }
-  if (!check.consistency.empty()) input.model_options = "--consistency " + check.consistency;
+  if (!check.consistency.empty()) input.model_options = {"--consistency", check.consistency};
   const std::string& program = check.shown_model_program.empty() ? check.model_program : check.shown_model_program;
-  if (!program.empty()) input.model_options = "--model-program " + shell_word(program);
+  if (!program.empty()) input.model_options = {"--model-program", program};
   input.verdict = std::move(judged.value().verdict);
   input.certificate_verified = judged.value().certificate_verified;
   input.time_limit = limits.time;
@@ -191,7 +163,9 @@ FinishedRun conclude_run(const RunConfig& config, const RunDirectory& directory,
   const bool was_interrupted = interrupts() > 0 || input.ending == Ending::interrupted;
   const auto schedule = to_json(to_value(schedule_to_repeat(*history, config.seed))) + "\n";
   keep_or_tell(write_file(directory.file("schedule.json"), schedule), input, console);
-  input.observed = observed_findings(*history, analyses_of(config.workload, config.check.consistency));
+  const auto unrecorded =
+      was_interrupted ? unrecorded_fatal_lines(config, directory.path(), *history) : std::vector<SystemEvent>();
+  input.observed = observed_findings(*history, analyses_of(config.workload, config.check.consistency), unrecorded);
   name_differing_keys(*history, input.observed);
   add_fault_evidence(config, input);
   // Those files would let `report` take an interrupted run for a whole one.
@@ -212,7 +186,7 @@ FinishedRun conclude_run(const RunConfig& config, const RunDirectory& directory,
   describe_tool(input);
   // If a file could not be written, the verdict on the disk says so, too.
   if (!keep_or_tell(write_run_files(directory.path(), input, certificate), input, console))
-    (void)write_file(directory.file("verdict.json"), render_verdict_json(input)).ok();
+    (void)write_file(directory.file(verdict_file), render_verdict_json(input)).ok();
   return {.outcome = outcome_of(input), .history = std::move(history), .report = std::move(input)};
 }
 
@@ -226,26 +200,21 @@ Result<FinishedRun> conclude_recorded(const RunConfig& config, const RunDirector
   if (!read) return read.error();
   for (const Remark& remark : read.value().remarks) console.note(fmt::format("{}: {}", path, remark.text));
   auto history = std::make_unique<const History>(std::move(read.value().history));
-  const Remembered past = remembered(directory);
-  ReportInput input{.source = path, .utc = of_guest.empty() ? past.utc : utc_text()};
+  const StoredRun past(directory.path());
+  const stored::Versions versions = stored::read_versions(past.verdict().get("versions"));
+  ReportInput input = remembered(past);
+  input.source = path;
+  if (!of_guest.empty()) input.utc = utc_text();
   const auto clock = read_run_clock(directory.path());
   if (input.utc.empty() && clock) input.utc = utc_text(clock->began / 1'000'000'000);
-  input.run = run_info(directory.path(), config, *history, past.versions.of_target, past.versions.remarks);
+  input.run = run_info(directory.path(), config, *history, versions.of_target, versions.remarks);
   for (const auto& [name, version] : of_guest) input.run->versions[name] = version;
   input.focus = presentation.focus;
   input.account.trials = presentation.trials;
-  if (!presentation.repeat.empty()) input.run->repeat = presentation.repeat;
+  if (!presentation.repeat.verb.empty()) input.run->repeat = presentation.repeat;
   if (!presentation.directory.empty()) {
     input.run->directory = presentation.directory;
     input.source = presentation.directory + "/history.jsonl";
-  }
-  input.online = past.online;
-  input.goals = past.goals;
-  input.properties = past.properties;
-  if (past.cut_short) input.ending = Ending::interrupted;
-  if (!past.failure.empty()) {
-    input.ending = Ending::harness_failure;
-    input.failure = past.failure;
   }
   return conclude_run(config, directory, std::move(history), std::move(input), console);
 }

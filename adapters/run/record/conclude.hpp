@@ -26,7 +26,7 @@ FinishedRun conclude_run(const RunConfig& config, const RunDirectory& directory,
 struct Presentation {
   std::string focus = {};      // see ReportInput
   std::string directory = {};  // where the files will be, if they are to be moved
-  std::string repeat = {};     // see RunInfo
+  Command repeat = {};         // see RunInfo
   std::vector<FindingAccount::Trial> trials = {};
 };
 

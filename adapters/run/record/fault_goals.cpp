@@ -107,8 +107,11 @@ std::string why_in_vain(const Attempts& attempts) {
 
 TestGoal goal_of_attempts(std::string name, const Attempts& attempts) {
   const auto effective = static_cast<std::uint64_t>(std::ranges::count(attempts, true, &FaultAttempt::took_effect));
-  TestGoal goal{
-      .area = TestGoal::Area::fault, .name = std::move(name), .attempts = attempts.size(), .count = effective};
+  TestGoal goal{.area = TestGoal::Area::fault,
+                .name = std::move(name),
+                .attempts = attempts.size(),
+                .count = effective,
+                .id = TestGoal::Id::fault};
   if (!attempts.empty() && effective == 0) goal.reason = why_in_vain(attempts);
   return goal;
 }
@@ -213,7 +216,8 @@ std::optional<TestGoal> goal_of_scheduled_actions(const FaultConfig& faults, con
                     .attempts = 1,
                     .reason = fmt::format("{} is unknown to the system: {}; correct it in [actions]",
                                           fault.parameter("name").to_string(), first_line_of(fault.refusal())),
-                    .need = faults.required == RequiredFaults::none ? TestGoal::Need::noted : TestGoal::Need::required};
+                    .need = faults.required == RequiredFaults::none ? TestGoal::Need::noted : TestGoal::Need::required,
+                    .id = TestGoal::Id::scheduled_actions};
   }
   return std::nullopt;
 }
@@ -328,9 +332,9 @@ std::optional<TestGoal> goal_of_monotonic_clock(const RunConfig& config, const F
     if (clock == Value("mono") || clock == Value("both")) ++goal.count;
   }
   if (goal.attempts == 0) return std::nullopt;
-  if (goal.count == 0)
-    goal.reason = fmt::format("only the wall clock was skewed{}{}; add --set nemesis.clock.clock=mono",
-                              note.empty() ? "" : ", which ", note);
+  if (goal.count > 0) return goal;
+  goal.reason = fmt::format("only the wall clock was skewed{}{}", note.empty() ? "" : ", which ", note);
+  goal.remedy = {"nemesis.clock.clock", "mono"};
   return goal;
 }
 
@@ -384,7 +388,9 @@ std::vector<TestGoal> dropped_disk_faults(const FaultConfig& faults) {
     goals.push_back({.area = TestGoal::Area::fault, .name = name, .reason = reason});
   };
   const auto drop_if_sampled = [&](const std::string& group, const std::string& reason) {
-    if (faults.is_sampled && !faults.has(group)) drop(group, reason);
+    if (!faults.is_sampled || faults.has(group)) return;
+    drop(group, reason);
+    goals.back().id = TestGoal::Id::fault;
   };
   if (faults.uses_disk_images) {
     drop("torn and reordered writes", "the power losses were on disk images, which only lose what was not synced");

@@ -3,6 +3,8 @@
 #include "history/notes/fault_record.hpp"
 #include "reports/identity.hpp"
 
+#include <fmt/format.h>
+
 namespace faultline::runner {
 namespace {
 
@@ -22,10 +24,19 @@ live::Symptom with_conditions(live::Symptom symptom, const std::vector<FaultReco
   return symptom;
 }
 
+// The name comes first, because lists of findings clip their sentences.
+KnownBug add_to_sentence(const live::MatchedBug& bug, std::string& sentence) {
+  if (bug.name.empty()) return {};
+  const std::string fix = bug.fixed_in.empty() ? "with no known fix" : fmt::format("fixed in {}", bug.fixed_in);
+  sentence = fmt::format("Matches {}, {}. {}{} That bug affects {}.", bug.name, fix, sentence,
+                         sentence.ends_with('.') ? "" : ".", bug.affects);
+  return {std::string(bug.name), fix};
+}
+
 }  // namespace
 
 void name_known_bugs(const SystemConfig& system, ReportInput& input) {
-  if (system.is_described || system.row->with_known_bug == nullptr || !input.verdict) return;
+  if (system.is_described || system.row->match_known_bug == nullptr || !input.verdict) return;
   const auto versions = input.run->versions.find(std::string(system.row->facts.name));
   if (versions == input.run->versions.end()) return;
   const std::vector<FaultRecord> faults = fault_records(*input.history);
@@ -34,13 +45,15 @@ void name_known_bugs(const SystemConfig& system, ReportInput& input) {
     const bool has_answer =
         anomaly.culprit < input.history->operation_count() && input.history->completed(anomaly.culprit) != none;
     const Instant seen = has_answer ? input.history->time(input.history->completed(anomaly.culprit)) : Instant::max();
-    anomaly.sentence =
-        system.row->with_known_bug(with_conditions({cause, anomaly.sentence}, faults, {}, seen), versions->second);
+    const auto bug =
+        system.row->match_known_bug(with_conditions({cause, anomaly.sentence}, faults, {}, seen), versions->second);
+    input.known_bugs.try_emplace(cause, add_to_sentence(bug, anomaly.sentence));
   }
-  for (Finding& finding : input.observed)
-    finding.sentence = system.row->with_known_bug(with_conditions({finding.cause, finding.sentence, finding.evidence},
-                                                                  faults, finding.nodes, evident_at(finding)),
-                                                  versions->second);
+  for (Finding& finding : input.observed) {
+    const live::Symptom symptom = with_conditions({finding.cause, finding.sentence, finding.evidence}, faults,
+                                                  finding.nodes, evident_at(finding));
+    finding.known_bug = add_to_sentence(system.row->match_known_bug(symptom, versions->second), finding.sentence);
+  }
 }
 
 }  // namespace faultline::runner

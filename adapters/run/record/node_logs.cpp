@@ -65,16 +65,6 @@ Tail tail_of(const fs::path& path, std::uint64_t limit) {
   return tail;
 }
 
-// See adapters/live/supervision/log_follower.hpp. Counted from `begin`; none for a log that was fetched later.
-std::vector<LogArrival> arrivals_of(const fs::path& log, std::uint64_t begin) {
-  std::vector<LogArrival> arrivals;
-  std::ifstream file(log.string() + ".arrivals");
-  for (LogArrival one; file >> one.end >> one.time && file.get() == '\n' && one.time > 0;) {
-    if (one.end > begin) arrivals.push_back({one.end - begin, one.time});
-  }
-  return arrivals;
-}
-
 LogClock on_its_node(LogClock times, const fs::path& node) {
   const auto text = read_file(node / "clock.json");
   const auto its = text ? parse_json(text.value()) : text.error();
@@ -85,6 +75,15 @@ LogClock on_its_node(LogClock times, const fs::path& node) {
 }
 
 }  // namespace
+
+std::vector<LogArrival> arrivals_of(const fs::path& log, std::uint64_t begin) {
+  std::vector<LogArrival> arrivals;
+  std::ifstream file(log.string() + ".arrivals");
+  for (LogArrival one; file >> one.end >> one.time && file.get() == '\n' && one.time > 0;) {
+    if (one.end > begin) arrivals.push_back({one.end - begin, one.time});
+  }
+  return arrivals;
+}
 
 RunClock run_clock(Instant now) {
   using std::chrono::system_clock;

@@ -28,6 +28,9 @@ RunClock run_clock(Instant now);
 Result<void> write_run_clock(const std::filesystem::path& directory, const RunClock& clock);
 std::optional<RunClock> read_run_clock(const std::filesystem::path& directory);
 
+// See adapters/live/supervision/log_follower.hpp. Counted from `begin`; none for a log that was fetched later.
+std::vector<LogArrival> arrivals_of(const std::filesystem::path& log, std::uint64_t begin);
+
 // Files of nodes/*/ whose names end in .log or .jsonl, by node and name. Empty without a clock.
 std::vector<NodeLog> node_logs(const std::filesystem::path& directory, const History& history);
 

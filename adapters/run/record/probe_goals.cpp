@@ -82,9 +82,11 @@ std::optional<TestGoal> goal_of_rate(const RunConfig& config, const History& his
   if (by_second.empty() || std::chrono::seconds(by_second.rbegin()->first) < shortest_run) return std::nullopt;
   const std::uint64_t best = std::ranges::max(by_second | std::views::values);
   if (config.rate < fewest_expected || 2 * static_cast<double>(best) >= config.rate) return std::nullopt;
-  return goal_with_count(TestGoal::Area::operation, "the requested rate", 0,
-                         fmt::format("the clients sent at most {} of {:.0f} operations a second", best, config.rate),
-                         "operations");
+  return TestGoal{.area = TestGoal::Area::operation,
+                  .name = "the requested rate",
+                  .reason = fmt::format("the clients sent at most {} of {:.0f} operations a second", best, config.rate),
+                  .check = "operations",
+                  .id = TestGoal::Id::rate};
 }
 
 // A failover that is not promised is never tested. One that took long gets a line all the same.
@@ -108,8 +110,10 @@ std::optional<TestGoal> goal_of_failover(const RunConfig& config, const History&
     if (wait.result == WaitResult::met && system.failover_limit) goal.attempts = ++goal.count;
   }
   if (!system.failover_limit && !system.server_flags.empty())
-    return goal_with_count(goal.area, "failover", 0,
-                           "it has no limit with server flags of your own; add --fails-over-within", "failover");
+    return TestGoal{.name = "failover",
+                    .reason = "it has no limit with server flags of your own",
+                    .check = "failover",
+                    .remedy = {"fails-over-within"}};
   if (goal.count == 0)
     goal.reason = system.failover_limit ? "no untouched majority was on its own for long enough" : "it has no limit";
   return goal;

@@ -84,7 +84,7 @@ RunInfo run_info(const std::filesystem::path& directory, const RunConfig& config
                .concurrency = config.concurrency,
                .leader_changes = leader_changes(history),
                .versions = versions,
-               .repeat = command_on("run", directory / "run.toml"),
+               .repeat = {"run", whole_path(directory / "run.toml")},
                .remarks = remarks,
                .is_described = config.system.is_described,
                .was_running = !config.system.placement.is_supervised};

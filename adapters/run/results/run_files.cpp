@@ -3,11 +3,13 @@
 #include <fstream>
 
 #include "adapters/live/secrets/secret_search.hpp"
+#include "adapters/platform/outputs.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/system.hpp"
 #include "history/base/sha256.hpp"
 #include "reports/causes.hpp"
 #include "reports/conclusion.hpp"
+#include "stored_run.hpp"
 
 namespace faultline::runner {
 namespace {
@@ -32,7 +34,7 @@ std::vector<std::pair<std::string, std::string>> hashes_of(const std::filesystem
 void mask_quoted_options(ReportInput& input) {
   const auto mask = [](std::string& text) { text = live::mask_in_own_text(text); };
   mask(input.failure);
-  mask(input.model_options);
+  std::ranges::for_each(input.model_options, mask);
   if (!input.run) return;
   mask(input.run->target);
   for (auto& [name, fact] : input.run->versions) {
@@ -45,7 +47,7 @@ void mask_quoted_options(ReportInput& input) {
 
 void describe_tool(ReportInput& input) {
   input.tool = tool_versions();
-  input.program = called_as();
+  input.program = program_as_called();
   std::error_code ignored;
   input.folder = std::filesystem::current_path(ignored).string();
   if (input.utc.empty()) input.utc = utc_text();
@@ -86,8 +88,11 @@ Result<void> write_run_files(const std::filesystem::path& directory, ReportInput
     std::filesystem::remove(directory / "certificate.json", ignored);
   }
   if (input.run && input.ending != Ending::not_checked_yet) input.run->artefacts = hashes_of(directory);
-  const Conclusion conclusion(input);
-  write("verdict.json", render_verdict_json(conclusion));
+  // A merge or a download moves the runs of a campaign, so none of their commands may name the place where they are now.
+  input.index_page = index_page_above(directory);
+  const Conclusion conclusion(
+      input, input.index_page.empty() ? reports::commands_from_anywhere(input) : reports::commands_from_page(input));
+  write(verdict_file, render_verdict_json(conclusion));
   write("report.json", render_report_json(conclusion));
   write("summary.md", render_markdown(conclusion));
   write("junit.xml", render_junit(conclusion));

@@ -6,6 +6,7 @@
 #include <faultline/models.hpp>
 
 #include "classify.hpp"
+#include "history/finding_classes.hpp"
 #include "premises.hpp"
 
 namespace faultline {
@@ -14,8 +15,8 @@ namespace {
 
 using premises::before;
 
-Naming make(std::string name, const Fact& culprit, const Fact& contradicted, std::int64_t gap, std::string sentence) {
-  return {.name = std::move(name),
+Naming make(ClassName name, const Fact& culprit, const Fact& contradicted, std::int64_t gap, std::string sentence) {
+  return {.name = name,
           .sentence = std::move(sentence),
           .culprit = culprit.operation,
           .contradicted = contradicted.operation,

@@ -285,7 +285,7 @@ std::optional<Naming> out_of_range(const Facts& facts, const Fact& read, std::in
   const std::int64_t seen = read.call.output.as_integer();
   if (seen >= least && seen <= most) return std::nullopt;
   const bool lost = seen < least;
-  return name(facts, lost ? "lost-update" : "unexpected", read, nullptr,
+  return name(facts, lost ? ClassName("lost-update") : ClassName("unexpected"), read, nullptr,
               fmt::format("{} returned {}, but {} {}.", capital(facts.act(read)), seen,
                           lost ? "what had completed before it began makes at least"
                                : "all that had begun before it returned makes at most",

@@ -38,9 +38,8 @@ std::string times(std::size_t count) {
   return count == 1 ? "once" : count == 2 ? "twice" : fmt::format("{} times", count);
 }
 
-Naming name(const Facts& facts, std::string_view name, const Fact& culprit, const Fact* contradicted,
-            std::string sentence) {
-  Naming naming{.name = std::string(name), .sentence = std::move(sentence), .culprit = culprit.operation};
+Naming name(const Facts& facts, ClassName name, const Fact& culprit, const Fact* contradicted, std::string sentence) {
+  Naming naming{.name = name, .sentence = std::move(sentence), .culprit = culprit.operation};
   if (contradicted == nullptr) return naming;
   naming.contradicted = contradicted->operation;
   if (before(*contradicted, culprit)) naming.gap = facts.duration(contradicted->returned, culprit.invoked);

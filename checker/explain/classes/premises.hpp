@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "classify.hpp"
+#include "history/finding_classes.hpp"
 
 namespace faultline::premises {
 
@@ -30,8 +31,7 @@ bool contains(const std::vector<Value>& values, const Value& value);
 std::string times(std::size_t count);
 
 // With the gap between the two; `contradicted` may be null.
-Naming name(const Facts& facts, std::string_view name, const Fact& culprit, const Fact* contradicted,
-            std::string sentence);
+Naming name(const Facts& facts, ClassName name, const Fact& culprit, const Fact* contradicted, std::string sentence);
 
 // lost-element: "Read by client 1 (line 6) does not have 1, although add 1 by client 0 (line 2) had completed before it
 // began." `claim` is what the observer said, `rest` what else belongs to the premise.

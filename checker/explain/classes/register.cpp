@@ -132,7 +132,7 @@ class Registers {
     });
   }
 
-  Naming make(std::string_view name, const Fact& culprit, const Fact* contradicted, std::string sentence) const {
+  Naming make(ClassName name, const Fact& culprit, const Fact* contradicted, std::string sentence) const {
     return premises::name(facts_, name, culprit, contradicted, std::move(sentence));
   }
 
@@ -532,7 +532,7 @@ std::optional<Naming> non_monotonic(const Facts& facts) {
       if (!version(early).is_integer() || !version(late).is_integer() ||
           version(late).as_integer() >= version(early).as_integer())
         continue;
-      return Naming{.name = "non-monotonic",
+      return Naming{.name = ClassName("non-monotonic"),
                     .sentence = fmt::format("{} reported revision {} of {} ({}); {} it reported the older {} ({}).",
                                             *node, version(early).as_integer(), facts.key_name("the register"),
                                             facts.where(*early), facts.apart(early->returned, late->invoked, "later"),

@@ -10,6 +10,7 @@
 
 #include "explain/facts.hpp"
 #include "history/base/phrases.hpp"
+#include "history/finding_classes.hpp"
 #include "models/kv_register.hpp"
 #include "register/prices/refuter.hpp"
 
@@ -144,7 +145,7 @@ Anomaly explain_priced(const History& history, const PricedCore& priced) {
   const Core& core = priced.core;
   Anomaly anomaly;
   anomaly.key = history.key(core.items.front().invoked);
-  anomaly.name = "alternating-values";
+  anomaly.name = ClassName("alternating-values");
   anomaly.culprit = priced.culprit;
   anomaly.is_culprit_certain = false;
   anomaly.since = core.since;
@@ -173,7 +174,7 @@ Anomaly with_alternation_named(const History& history, const ModelView& model, c
     std::size_t timeouts = 0;
     for (const Item& item : core.items)
       timeouts += has_unknown_outcome(history, item) && stored_by(item.call) == value ? 1 : 0;
-    anomaly.name = "alternating-values";
+    anomaly.name = ClassName("alternating-values");
     anomaly.culprit = std::ranges::find(core.items, core.last_completion(), &Item::completed)->operation;
     const Facts facts(history, core.items, {.operations = anomaly.core});
     anomaly.sentence = alternation_sentence(facts, {value}, timeouts, anomaly.culprit);

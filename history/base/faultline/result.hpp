@@ -58,6 +58,7 @@ class [[nodiscard]] Result {
     FL_ASSERT(self.ok());
     return *std::forward<Self>(self).state_;
   }
+  [[nodiscard]] Stored value_or(Stored other) && { return std::move(state_).value_or(std::move(other)); }
   // REQUIRES: !ok().
   [[nodiscard]] const Error& error() const {
     FL_ASSERT(!ok());

@@ -6,13 +6,12 @@
 #include <set>
 #include <string>
 
-#include "adapters/features/campaign/ledger/advice.hpp"
 #include "adapters/features/campaign/ledger/earlier.hpp"
 #include "adapters/features/campaign/ledger/improving.hpp"
 #include "adapters/features/campaign/ledger/matrix.hpp"
 #include "adapters/features/campaign/ledger/record.hpp"
+#include "adapters/features/campaign/ledger/result.hpp"
 #include "adapters/features/campaign/ledger/shard.hpp"
-#include "adapters/features/campaign/ledger/triage.hpp"
 
 namespace faultline::campaign {
 namespace {
@@ -144,15 +143,14 @@ TEST(CampaignPlan, ALiveMatrixThatNamesNoFaultsHasThoseOfARun) {
 }
 
 TEST(CampaignAdvice, NamesKeysThatTheFileAccepts) {
-  EXPECT_EQ(with_keys_for_options("only the wall clock was skewed; add --set nemesis.clock.clock=mono"),
-            "only the wall clock was skewed; in the target's table, add `set.nemesis.clock.clock = \"mono\"`");
+  Remedy remedy{"nemesis.clock.clock", "mono"};
+  EXPECT_EQ(remedy_text(remedy), "; add --set nemesis.clock.clock=mono");
+  remedy.is_key = true;
+  EXPECT_EQ(remedy_text(remedy), "; set `set.nemesis.clock.clock = \"mono\"` in the target's table");
   const Matrix advised = matrix_of(
       "name = 'x'\nmatrix = { target = 'etcd', seeds = [1] }\n[targets.etcd]\nset.nemesis.clock.clock = \"mono\"");
   EXPECT_EQ(advised.runs[0].options.at("nemesis.clock.clock"), "mono");
-  EXPECT_EQ(with_keys_for_options("it has no limit; set --max-outage"),
-            "it has no limit; in the target's table, set `max-outage`");
-  for (const char* other : {"etcd refused --nodes", "a host did not answer; run `faultline doctor --heal`"})
-    EXPECT_EQ(with_keys_for_options(other), other);
+  EXPECT_EQ(remedy_text({.option = "max-outage", .is_key = true}), "; set `max-outage` in the target's table");
 }
 
 TEST(CampaignPlan, EveryProblemIsToldAtOnceWithItsPlace) {
@@ -329,12 +327,11 @@ TEST(CampaignRecord, TheShapeIsOfTheSmallestScenario) {
               "{\"type\":\"invoke\",\"f\":\"write\"}\n{\"type\":\"ok\",\"f\":\"write\"}\n{\"type\":\"invoke\",\"f\":"
               "\"write\"}\n{\"type\":\"invoke\",\"f\":\"read\"}\n");
   EXPECT_EQ(live.shape, "write read");
-  add_faults(
-      live,
-      R"({"exit_code":1,"decisions":1,"removed":3,"measured":3,"failed":2,"kinds":["partition"],"repro":"faultline run s"})");
+  add_faults(live,
+             R"({"exit_code":1,"decisions":1,"removed":3,"measured":3,"failed":2,"kinds":["partition"],"run":"s"})");
   EXPECT_EQ(live.shape, "write read") << "the history's";
   EXPECT_EQ(live.shrunk, "3 operations; 1 of 4 faults needed (partition); fails in 2 of 3 runs");
-  EXPECT_EQ(live.story, "With the fewest faults: faultline run s\n");
+  EXPECT_TRUE(live.has_shrunk_run);
   Record luck;
   add_faults(luck, R"({"exit_code":2,"measured":3,"failed":0})");
   EXPECT_EQ(luck.shrunk, "its faults are not shrunk: it did not recur in 3 runs");
@@ -388,14 +385,17 @@ Record passed(const Matrix& matrix, std::size_t index) {
   return {.index = index, .run = matrix.runs[index].id, .outcome = Outcome::valid};
 }
 
+CampaignResult result_with(const Matrix& matrix, const std::map<std::size_t, Record>& failures,
+                           const std::string& today) {
+  Attempts attempts{.header = {.began = today}};
+  for (const RunSpec& run : matrix.runs)
+    attempts.records.push_back(failures.contains(run.index) ? failures.at(run.index) : passed(matrix, run.index));
+  return result_of(matrix, {attempts}).value();
+}
+
 CampaignReport triage_all(const Matrix& matrix, const std::map<std::size_t, Record>& failures,
                           const std::string& today) {
-  Triage triage(matrix, Shard{}, today, "night");
-  for (const RunSpec& run : matrix.runs) {
-    const auto found = failures.find(run.index);
-    triage.add(found == failures.end() ? passed(matrix, run.index) : found->second);
-  }
-  return triage.report();
+  return result_with(matrix, failures, today).report;
 }
 
 std::size_t first_of(const Matrix& matrix, const std::string& mix) {
@@ -432,7 +432,7 @@ TEST(CampaignTriage, AKnownFailureWithSaysAcceptsOnlyThatCauseOfItsClass) {
   const CampaignReport both = triage_all(matrix, {{k, accepted}, {k + 1, other}}, "2026-11-20");
   EXPECT_EQ(campaign_exit_code(both), 1);
   ASSERT_EQ(both.findings.size(), 2U);
-  EXPECT_EQ(both.findings[0].sentence, other.findings[0].sentence);
+  EXPECT_EQ(both.findings[0].example.sentence, other.findings[0].sentence);
   EXPECT_EQ(both.findings[0].state, FindingState::fresh);
   EXPECT_EQ(both.findings[1].state, FindingState::known);
   EXPECT_NE(both.findings[0].id, both.findings[1].id);
@@ -470,7 +470,8 @@ TEST(CampaignTriage, APlantedBugHasToBeFoundAsItself) {
   const std::size_t c = first_of(matrix, "pause");
   EXPECT_EQ(campaign_exit_code(triage_all(matrix, {}, "2026-11-20")), 3);
   const CampaignReport otherwise = triage_all(matrix, {{c, failure(matrix, c, "lost-write", "")}}, "2026-11-20");
-  EXPECT_EQ(campaign_exit_code(otherwise), 3);
+  EXPECT_EQ(campaign_exit_code(otherwise), 1);
+  EXPECT_EQ(campaign_counts(otherwise).canaries_missed, 1U);
   EXPECT_EQ(otherwise.canaries[0].otherwise, "lost-write");
   EXPECT_EQ(campaign_exit_code(triage_all(matrix, {{c, failure(matrix, c, "H:stale-read", "")}}, "2026-11-20")), 0);
 }
@@ -499,14 +500,14 @@ TEST(CampaignNights, TellWhatIsNewWhatIsOldAndWhatIsGone) {
       "2026-11-19");
   compare(second, {past.value()});
   std::map<std::string, FindingState> states;
-  for (const CampaignFinding& finding : second.findings) states[finding.anomaly] = finding.state;
+  for (const CampaignFinding& finding : second.findings) states[finding.example.detector] = finding.state;
   EXPECT_EQ(states["L"], FindingState::again);
   EXPECT_EQ(states["I:RD"], FindingState::fresh);
   EXPECT_TRUE(second.gone.empty());
   CampaignReport third = triage_all(matrix, {{c, found}}, "2026-11-20");
   compare(third, {past.value()});
   ASSERT_EQ(third.gone.size(), 1U);
-  EXPECT_EQ(third.gone[0].anomaly, "L");
+  EXPECT_EQ(third.gone[0].example.detector, "L");
   EXPECT_EQ(third.nights.size(), 1U);
   for (const char* text : {"", "[]", "{\"schema\":2}", "{\"schema\":1,\"name\":7}"})
     EXPECT_FALSE(past_from(text).ok()) << text;
@@ -514,11 +515,10 @@ TEST(CampaignNights, TellWhatIsNewWhatIsOldAndWhatIsGone) {
 
 TEST(SeedsResult, IsTheSameForAnyMachineAndHoldsEveryRun) {
   const Matrix matrix = matrix_of(triaged);
-  const CampaignReport report = triage_all(matrix, {}, "2026-11-20");
-  std::vector<std::string> lines;
-  for (const RunSpec& run : matrix.runs) lines.push_back(to_line(passed(matrix, run.index), false));
-  const std::string text = result_json(matrix, report, lines);
-  EXPECT_EQ(text, result_json(matrix, report, lines));
+  const std::string text = result_json(matrix, result_with(matrix, {}, "2026-11-20"));
+  Record elsewhere = passed(matrix, 0);
+  elsewhere.measured = {.seconds = 3, .began_ms = 5, .ended_ms = 9};
+  EXPECT_EQ(text, result_json(matrix, result_with(matrix, {{0, elsewhere}}, "2026-11-21")));
   for (const RunSpec& run : matrix.runs) EXPECT_NE(text.find(run.id), std::string::npos);
 }
 

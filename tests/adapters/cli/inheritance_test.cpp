@@ -84,7 +84,7 @@ TEST(Inheritance, ARunOfOnlyActionsPerformsThoseThatTheUserNamed) {
       read_matrix("x", "hunt.target = 't'\n[targets.t]\nnemesis = 'kill,actions'\nactions = 'snapshot'").value();
   HuntState state;
   state.seconds = 300;
-  const FindingTally tally(matrix, "2026-01-01", ".");
+  const FindingTally tally(matrix, "2026-01-01");
   HuntPlanner planner(matrix, state, tally, {.workloads = {"register"}});
   std::map<std::string, Options> by_stage;
   for (int n = 0; n < 3; ++n) {

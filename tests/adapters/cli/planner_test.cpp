@@ -18,7 +18,7 @@ Matrix hunt_of(const std::string& budget) {
 std::vector<PlannedRun> later_runs(const Matrix& matrix, double seconds,
                                    const std::vector<std::uint64_t>& elections_ms) {
   HuntState state;
-  const FindingTally tally(matrix, "2026-01-01", ".");
+  const FindingTally tally(matrix, "2026-01-01");
   HuntPlanner planner(matrix, state, tally,
                       {.workloads = {"register"}, .longest_failover = 13s, .recovery_limit = 60s});
   Record record;
@@ -59,14 +59,14 @@ TEST(HuntPlanner, AnElectionThatDidNotComeIsAwaitedLongerAndScalesTheRuns) {
 
 TEST(HuntPlanner, EveryOtherRunPlaysTheSuiteUntilItIsThrough) {
   const Matrix matrix = hunt_of("5m");
-  const FindingTally tally(matrix, "2026-01-01", ".");
+  const FindingTally tally(matrix, "2026-01-01");
   HuntOffer offer{.workloads = {"register"}, .suite_options = {{"workload", "register"}}};
   for (const std::size_t nodes : {3, 4, 5})
     offer.suite.push_back({.test = "figure-8", .variant = std::to_string(nodes), .needs = {.nodes = nodes}});
   // The hunt resumes after it has played one of them.
   HuntState earlier{.suite = offer.suite};
   earlier.suite.front().passes = 1;
-  HuntState state = hunt_state_from(to_json(earlier, tally)).value();
+  HuntState state = hunt_state_from(to_json(earlier)).value();
   HuntPlanner planner(matrix, state, tally, offer);
   std::string sizes;
   for (int n = 0; n < 8; ++n) {
@@ -78,7 +78,7 @@ TEST(HuntPlanner, EveryOtherRunPlaysTheSuiteUntilItIsThrough) {
 
 TEST(HuntPlanner, WithoutAProbeOneRunDecidesWhetherTestsAndWalksFollow) {
   const Matrix matrix = hunt_of("5m");
-  const FindingTally tally(matrix, "2026-01-01", ".");
+  const FindingTally tally(matrix, "2026-01-01");
   for (const bool is_raft : {false, true}) {
     HuntState state;
     HuntPlanner planner(matrix, state, tally,
@@ -103,7 +103,7 @@ TEST(HuntPlanner, WithoutAProbeOneRunDecidesWhetherTestsAndWalksFollow) {
 
 std::vector<PlannedRun> runs_of_raft(const SuiteOffer& system, std::size_t count, const char* test = "figure-8") {
   const Matrix matrix = hunt_of("5m");
-  const FindingTally tally(matrix, "2026-01-01", ".");
+  const FindingTally tally(matrix, "2026-01-01");
   HuntState state;
   HuntPlanner planner(matrix, state, tally,
                       {.workloads = {"register"},
@@ -123,7 +123,7 @@ TEST(HuntPlanner, ARaftGetsTheSuiteAndThenMostlyWalks) {
 
 TEST(HuntPlanner, EachTestOfARaftBeginsBeforeTheFirstWalk) {
   const Matrix matrix = hunt_of("5m");
-  const FindingTally tally(matrix, "2026-01-01", ".");
+  const FindingTally tally(matrix, "2026-01-01");
   HuntState state;
   HuntPlanner planner(matrix, state, tally,
                       {.workloads = {"register"},
@@ -142,7 +142,7 @@ TEST(HuntPlanner, EachTestOfARaftBeginsBeforeTheFirstWalk) {
 TEST(HuntPlanner, WritesThatDependOnTheirKeyBeginWithContentionAsFarAsTheBudgetAllows) {
   const auto contended = [](const char* budget) {
     const Matrix matrix = hunt_of(budget);
-    const FindingTally tally(matrix, "2026-01-01", ".");
+    const FindingTally tally(matrix, "2026-01-01");
     HuntState state;
     HuntPlanner planner(matrix, state, tally, {.workloads = {"register", "kv-append", "cas-register", "lock"}});
     std::vector<std::string> workloads;

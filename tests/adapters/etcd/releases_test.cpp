@@ -24,12 +24,12 @@ TEST(EtcdKnownBugs, MatchOnlyReleasesThatLackTheFix) {
   const live::Symptom missed{
       .cause = "watch-missed-compacted-delete", .sentence = "A delete is missing.", .follows_restart = true};
   for (const char* versions : {"3.4.23", "3.5.15", "3.5.15, 3.6.0"})
-    EXPECT_TRUE(
-        with_known_bug(missed, versions).starts_with("Matches etcd issue #18089, fixed in 3.4.34, 3.5.16. A delete"));
+    EXPECT_EQ(match_known_bug(missed, versions).name, "etcd issue #18089");
+  EXPECT_EQ(match_known_bug(missed, "3.4.23").fixed_in, "3.4.34, 3.5.16");
   for (const char* versions : {"3.4.34", "3.5.17"})
-    EXPECT_TRUE(with_known_bug(missed, versions).starts_with("Matches etcd issue #19179"));
+    EXPECT_TRUE(match_known_bug(missed, versions).name.starts_with("etcd issue #19179"));
   for (const char* versions : {"3.4.36", "3.5.18", "3.7.4", "unknown"})
-    EXPECT_EQ(with_known_bug(missed, versions), missed.sentence);
+    EXPECT_EQ(match_known_bug(missed, versions).name, "");
 }
 
 TEST(EtcdKnownBugs, AGapInTheLogMatchesTheSnapshotRaceOnlyFromTheReleaseThatHasIt) {
@@ -37,10 +37,10 @@ TEST(EtcdKnownBugs, AGapInTheLogMatchesTheSnapshotRaceOnlyFromTheReleaseThatHasI
       "wal: slice bounds out of range, snapshot[Index: 51, Term: 2], current entry[Index: 752"};
   const live::Symptom gap{.cause = "fatal", .sentence = "n3 did not start.", .evidence = lines};
   for (const char* versions : {"3.7.0", "3.7.4", "3.6.17, 3.7.4"})
-    EXPECT_TRUE(with_known_bug(gap, versions).starts_with("Matches the snapshot race")) << versions;
-  for (const char* versions : {"3.5.30", "3.6.17", "unknown"}) EXPECT_EQ(with_known_bug(gap, versions), gap.sentence);
+    EXPECT_TRUE(match_known_bug(gap, versions).name.starts_with("the snapshot race")) << versions;
+  for (const char* versions : {"3.5.30", "3.6.17", "unknown"}) EXPECT_EQ(match_known_bug(gap, versions).name, "");
   const std::string others[] = {"failed to read WAL, cannot be repaired", "walpb: crc mismatch"};
-  EXPECT_EQ(with_known_bug({gap.cause, gap.sentence, others}, "3.7.4"), gap.sentence);
+  EXPECT_EQ(match_known_bug({gap.cause, gap.sentence, others}, "3.7.4").name, "");
 }
 
 TEST(EtcdKnownBugs, APanicInTheBackendMatchesOnlyAfterAFailedDefragmentation) {
@@ -49,33 +49,31 @@ TEST(EtcdKnownBugs, APanicInTheBackendMatchesOnlyAfterAFailedDefragmentation) {
       "panic: runtime error: invalid memory address or nil pointer dereference in bbolt.(*Tx).Bucket", "n1 crashed.",
       lines};
   for (const char* versions : {"3.4.23", "3.5.16"})
-    EXPECT_TRUE(with_known_bug(panic, versions).starts_with("Matches etcd issue #18810")) << versions;
-  for (const char* versions : {"3.4.35", "3.5.17", "3.6.0"}) EXPECT_EQ(with_known_bug(panic, versions), panic.sentence);
-  EXPECT_EQ(with_known_bug({panic.cause, panic.sentence}, "3.4.23"), panic.sentence);
-  EXPECT_EQ(with_known_bug({"panic: another one", panic.sentence, lines}, "3.4.23"), panic.sentence);
+    EXPECT_TRUE(match_known_bug(panic, versions).name.starts_with("etcd issue #18810")) << versions;
+  for (const char* versions : {"3.4.35", "3.5.17", "3.6.0"}) EXPECT_EQ(match_known_bug(panic, versions).name, "");
+  EXPECT_EQ(match_known_bug({panic.cause, panic.sentence}, "3.4.23").name, "");
+  EXPECT_EQ(match_known_bug({"panic: another one", panic.sentence, lines}, "3.4.23").name, "");
 }
 
 TEST(EtcdKnownBugs, ARevisionThatFallsMatchesOnlyAfterARestartOfAReleaseWithoutTheFix) {
   live::Symptom fall{.cause = "revision-went-back", .sentence = "A put got revision 5.", .follows_restart = true};
   for (const char* versions : {"3.4.23", "3.5.13"})
-    EXPECT_TRUE(with_known_bug(fall, versions).starts_with("Matches etcd issue #17780")) << versions;
-  for (const char* versions : {"3.4.32", "3.5.14", "3.6.0"}) EXPECT_EQ(with_known_bug(fall, versions), fall.sentence);
+    EXPECT_TRUE(match_known_bug(fall, versions).name.starts_with("etcd issue #17780")) << versions;
+  for (const char* versions : {"3.4.32", "3.5.14", "3.6.0"}) EXPECT_EQ(match_known_bug(fall, versions).name, "");
   fall.follows_restart = false;
-  EXPECT_EQ(with_known_bug(fall, "3.4.23"), fall.sentence);
+  EXPECT_EQ(match_known_bug(fall, "3.4.23").name, "");
 }
 
 TEST(EtcdKnownBugs, AnotherSymptomOfTheSameClassMatchesNone) {
   const std::string lines[] = {"failed to find database snapshot file"};
   const live::Symptom after_power_loss{
       .cause = "panic", .sentence = "n3 crashed.", .evidence = lines, .has_lost_power = true};
-  EXPECT_EQ(with_known_bug({"panic", "n3 crashed.", lines}, "3.7.1"), "n3 crashed.");
-  EXPECT_EQ(with_known_bug(after_power_loss, "3.5.35"), "n3 crashed.");
-  EXPECT_TRUE(with_known_bug(after_power_loss, "3.7.1").starts_with("Matches etcd issue #22340"));
-  EXPECT_EQ(with_known_bug({.cause = "panic", .sentence = "n3 crashed.", .has_lost_power = true}, "3.7.1"),
-            "n3 crashed.");
-  EXPECT_EQ(with_known_bug({"refused-write-applied", "It took its other branch."}, "3.6.17"),
-            "It took its other branch.");
-  EXPECT_EQ(with_known_bug({"watch-wrong-prev-kv", "It is wrong."}, "3.7.4"), "It is wrong.");
+  EXPECT_EQ(match_known_bug({"panic", "n3 crashed.", lines}, "3.7.1").name, "");
+  EXPECT_EQ(match_known_bug(after_power_loss, "3.5.35").name, "");
+  EXPECT_TRUE(match_known_bug(after_power_loss, "3.7.1").name.starts_with("etcd issue #22340"));
+  EXPECT_EQ(match_known_bug({.cause = "panic", .sentence = "n3 crashed.", .has_lost_power = true}, "3.7.1").name, "");
+  EXPECT_EQ(match_known_bug({"refused-write-applied", "It took its other branch."}, "3.6.17").name, "");
+  EXPECT_EQ(match_known_bug({"watch-wrong-prev-kv", "It is wrong."}, "3.7.4").name, "");
 }
 
 }  // namespace

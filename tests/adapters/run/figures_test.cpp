@@ -12,6 +12,7 @@
 #include "fake_run.hpp"
 #include "nemesis/effects.hpp"
 #include "tests/support/cases.hpp"
+#include "tests/support/stored_verdict.hpp"
 
 namespace faultline::runner {
 namespace {

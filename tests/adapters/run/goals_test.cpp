@@ -14,6 +14,7 @@
 #include "adapters/run/record/evidence.hpp"
 #include "history/base/phrases.hpp"
 #include "reports/outcome.hpp"
+#include "tests/support/stored_verdict.hpp"
 
 namespace faultline::runner {
 namespace {

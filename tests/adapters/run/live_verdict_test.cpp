@@ -11,6 +11,7 @@
 #include "nemesis/episode_records.hpp"
 #include "reports/outcome.hpp"
 #include "tests/support/cases.hpp"
+#include "tests/support/stored_verdict.hpp"
 #include "workloads/run.hpp"
 
 namespace faultline::runner {

@@ -59,9 +59,8 @@ SuiteReport suite_with_failure(bool is_known, int nodes = 3) {
          {{"kill", SuiteState::passed, unplayed_settings}, {"power", SuiteState::passed, unplayed_settings}}});
   }
   report.findings = {{.id = "d083e984",
-                      .anomaly = "diverged",
-                      .state = is_known ? FindingState::known : FindingState::fresh,
-                      .cause = "diverged: different digests"}};
+                      .example = {.detector = "diverged", .cause = "diverged: different digests"},
+                      .state = is_known ? FindingState::known : FindingState::fresh}};
   report.problems = {{.id = "snapshot-install",
                       .played = "snapshot-install:plain",
                       .finding = "d083e984",
@@ -88,15 +87,18 @@ struct Night {
     using enum FindingTrend::Night;
     report.cells = {
         {.target = "mykv", .workload = "kv", .nemesis = "kill", .runs = 9, .valid = 7, .violated = 1, .known = 1}};
-    report.findings = {
-        {.id = "0ld", .anomaly = "stale-read", .state = FindingState::known, .why = "filed", .until = "2027-02-01"},
-        {.id = "260ba686",
-         .anomaly = "diverged",
-         .failed = 1,
-         .runs = 9,
-         .sentence = "At index 54, n3 has k4 = 7. On n1 and n2, that key is deleted.",
-         .repro = "faultline replay /srv/ci/night/findings/260ba686 --confirm",
-         .page = "findings/260ba686/report.html"}};
+    report.findings = {{.id = "0ld",
+                        .example = {.detector = "stale-read"},
+                        .state = FindingState::known,
+                        .why = "filed",
+                        .until = "2027-02-01"},
+                       {.id = "260ba686",
+                        .example = {.detector = "diverged",
+                                    .sentence = "At index 54, n3 has k4 = 7. On n1 and n2, that key is deleted."},
+                        .failed = 1,
+                        .runs = 9,
+                        .repeat = {"replay", "findings/260ba686", {"--confirm"}},
+                        .page = "findings/260ba686/report.html"}};
     for (int day = 1; day < 14; ++day) {
       const std::string utc = "2027-01-" + std::to_string(100 + day).substr(1) + " 02:17:00 UTC";
       report.nights.push_back({.utc = utc, .verdict = "clean", .runs = 9, .commit = "464576d"});
@@ -174,9 +176,11 @@ TEST(NightPage, ItCountsOnlyTheTestsThatApply) {
 TEST(NightPage, ACommandIsRelativeToTheResultUnlessItNeedsTheCheckout) {
   Night night;
   EXPECT_TRUE(says(night.page(), ">faultline replay findings/260ba686 --confirm<"));
-  for (const char* command : {"faultline replay /srv/ci/night/findings/260ba686 --system mykv",
-                              "./faultline replay /srv/ci/night/findings/260ba686"}) {
-    night.report.findings.back().repro = command;
+  for (const auto& [program, system, command] :
+       {std::tuple("faultline", "mykv", "faultline replay /srv/ci/night/findings/260ba686 --system mykv"),
+        std::tuple("./faultline", "", "./faultline replay /srv/ci/night/findings/260ba686")}) {
+    night.report.called_as = program;
+    night.report.findings.back().repeat.system = system;
     EXPECT_TRUE(says(text_of(night.page(), "new-260ba686"), command));
     EXPECT_FALSE(says(night.page(), "Run it in the directory"));
   }

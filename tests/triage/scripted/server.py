@@ -3,6 +3,9 @@
 A word has parts that are joined by `+`:
     wrong   its tenth read returns a value that nobody wrote
     crash   it aborts at its tenth read
+    abort   it aborts at its twentieth read
+    panic   it logs a panic at its tenth read, and goes on
+    frozen  its writes fail with an error that names an option
     hang    it answers nothing after its twelfth read, so that its run overruns
     kill    it asks the test to kill its run once that has recorded the twelfth read
     refuse  it does not start
@@ -17,7 +20,7 @@ import threading
 
 NEVER_WRITTEN = b'987654'
 FOLDER = pathlib.Path(os.environ['HOME'])
-RUN = max(FOLDER.glob('night/runs/*/*/*/*/run.toml'), key=lambda path: path.stat().st_mtime_ns).parent
+RUN = max(FOLDER.glob('*/runs/*/*/*/*/run.toml'), key=lambda path: path.stat().st_mtime_ns).parent
 WITNESSES = FOLDER / 'witnesses'
 
 
@@ -48,8 +51,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.wfile.write(body)
 
     def do_PUT(self) -> None:
-        self.values[self.path] = self.rfile.read(int(self.headers['Content-Length']))
-        self.answer(200)
+        value = self.rfile.read(int(self.headers['Content-Length']))
+        if 'frozen' in BEHAVIOUR:
+            return self.answer(503, b'read-only; add --nodes 5')
+        self.values[self.path] = value
+        return self.answer(200)
 
     def do_GET(self) -> None:
         witness = WITNESSES / f'{NUMBER}.jsonl'
@@ -61,8 +67,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
             read = Handler.reads
         if read == 10 and 'wrong' in BEHAVIOUR:
             return self.answer(200, NEVER_WRITTEN)
-        if read == 10 and 'crash' in BEHAVIOUR:
+        if read == 10 and 'crash' in BEHAVIOUR or read == 20 and 'abort' in BEHAVIOUR:
             os.abort()
+        if read == 10 and 'panic' in BEHAVIOUR:
+            print('panic: the index is corrupt', file=sys.stderr, flush=True)
         if read > 12 and 'kill' in BEHAVIOUR:
             (WITNESSES / f'{NUMBER}.kill').touch()
         if read > 12 and {'hang', 'kill'} & set(BEHAVIOUR):

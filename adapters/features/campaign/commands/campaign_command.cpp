@@ -17,6 +17,7 @@
 #include "adapters/cli/run/features.hpp"
 #include "adapters/features/campaign/engine.hpp"
 #include "adapters/features/campaign/feature.hpp"
+#include "adapters/features/campaign/nights.hpp"
 #include "adapters/features/campaign/pages.hpp"
 #include "adapters/features/guest/kernel.hpp"
 #include "adapters/options/secret_options.hpp"
@@ -25,7 +26,7 @@
 #include "adapters/platform/system.hpp"
 #include "preparation.hpp"
 #include "print.hpp"
-#include "tested_commit.hpp"
+#include "tested_build.hpp"
 
 namespace faultline::cli {
 
@@ -138,12 +139,12 @@ class CampaignVerb {
       return fail(ready.error(), console_);
     if (auto tried = request_.dry_run() ? Result<void>() : consent().try_logins(configs.value()); !tried)
       return fail(tried.error(), console_);
-    matrix_.tested = digest_of_tested(configs.value());
-    // The result of a simulated campaign has the same bytes everywhere.
-    if (!configs.value().empty()) matrix_.commit = tested_commit(matrix_);
+    matrix_.build = tested_build(matrix_, configs.value());
     if (auto ready = prepare_guests(); !ready) return fail(ready.error(), console_);
     history_ = request_.history.is_given() ? request_.history() : matrix_.history;
-    if (!history_.empty()) pace_ = campaign::pace_of(campaign::read_past_campaigns(history_, matrix_.name, &console_));
+    if (const auto earlier = campaign::nights_before({.began = utc_text()}, history_, matrix_.name, &console_);
+        !earlier.empty())
+      pace_ = {.simulated = earlier.back().seconds_per_simulated, .beside_live = earlier.back().seconds_beside_live};
     return request_.dry_run() ? dry_run() : run(toml.value());
   }
 
@@ -261,13 +262,6 @@ class CampaignVerb {
         "free disk space, lower budget.parallel, or choose another directory with --out");
   }
 
-  Result<CampaignReport> write_pages(const campaign::CampaignPages& pages) {
-    auto results = index_results(pages.out / "results.jsonl", matrix_);
-    if (!results) return results.error();
-    const std::vector<campaign::Part> parts{{pages.out, std::move(results).value()}};
-    return write_campaign_pages(matrix_, parts, pages, console_);
-  }
-
   int run(const std::string& toml) {
     const fs::path out = request_.out.is_given()
                              ? fs::path(request_.out())
@@ -280,7 +274,7 @@ class CampaignVerb {
     if (!opened) return fail(opened.error(), console_);
     campaign::CampaignFolder& folder = opened.value();
     const campaign::CampaignEstimate estimated = estimate_campaign(matrix_, shard_, &folder, pace_);
-    const auto is_done_live = [&](const RunSpec& run) { return !matrix_.simulated(run) && folder.done(run.index); };
+    const auto is_done_live = [&](const RunSpec& run) { return !matrix_.simulated(run) && folder.done(run); };
     const bool is_stale = estimated.live + estimated.simulated == 0 && std::ranges::any_of(matrix_.runs, is_done_live);
     console_.note(fmt::format("campaign {}  {}{}", matrix_.name, out.string(),
                               shard_.whole() ? "" : fmt::format("  shard {} ({})", shard_.text(), shard_.origin)));
@@ -290,25 +284,13 @@ class CampaignVerb {
     console_.note(fmt::format("{}; {} is free", disk_text(estimated), bytes_text(campaign::free_bytes(out))));
     if (auto enough = check_room(out, estimated); !enough) return fail(enough.error(), console_);
     // What cannot be written now is told when they are written for the last time.
-    const auto publish = [&](const std::vector<campaign::Record>& proved) {
-      (void)write_pages({.out = out, .history = history_, .shard = shard_, .going_on = true, .proved = proved}).ok();
-    };
-    campaign::CampaignEngine::End end =
-        campaign::CampaignEngine(matrix_, shard_, folder, pace_, console_, publish).run();
-    if (end.failure) console_.error(end.failure->to_string());
+    campaign::CampaignPages pages{out, history_, {.shard = shard_, .going_on = true}};
+    const auto publish = [&] { (void)write_campaign_pages(matrix_, pages, console_).ok(); };
+    const campaign::PoolEnd end = campaign::CampaignEngine(matrix_, shard_, folder, pace_, console_, publish).run();
     console_.phase("report");
-    const auto report = write_pages({.out = out,
-                                     .history = history_,
-                                     .shard = shard_,
-                                     .interrupted = end.interrupted,
-                                     .stopped = end.stopped,
-                                     .proved = std::move(end.proved)});
-    if (!report) return fail(report.error(), console_);
-    const int code = campaign::final_exit_code(report.value());
-    if (is_stale && code == 0) return fail(stale_pass_in(folder), console_);
-    print_campaign(report.value(), out, console_);
-    if (request_.open()) open_in_browser(out / "index.html", console_);
-    return end.failure && code != 1 ? end.failure->exit_code() : code;
+    pages.circumstances = {.shard = shard_, .interrupted = end.interrupted, .stopped = end.stopped};
+    return conclude_campaign(write_campaign_pages(matrix_, pages, console_), out, request_, console_, end.failure,
+                             is_stale);
   }
 
   const Request& request_;

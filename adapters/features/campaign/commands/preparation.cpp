@@ -16,7 +16,6 @@
 #include "adapters/options/catalogue.hpp"
 #include "adapters/options/inheritance.hpp"
 #include "adapters/options/password.hpp"
-#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
 #include "adapters/run/run_plan.hpp"
 #include "history/base/lower_case.hpp"
@@ -83,34 +82,6 @@ std::optional<TargetError> option_unused_by_all(const Matrix& matrix, const std:
     }
   }
   return std::nullopt;
-}
-
-// Only contents count, so that a checkout may move.
-std::string digest_of_tested(const std::vector<runner::RunConfig>& configs) {
-  std::set<std::string> files, parts;
-  for (const runner::RunConfig& config : configs) {
-    const runner::SystemConfig& system = config.system;
-    parts.insert(consent().hashed_actions(config));
-    files.insert(system.upgrades.begin(), system.upgrades.end());
-    if (const auto& described = system.description) {
-      files.insert(described->file);
-      files.insert(described->own_files.begin(), described->own_files.end());
-      for (const auto& [need, path] : described->paths) files.insert(path);
-      for (const systems::Command& start : described->node.versions)
-        files.insert(live::program_in(start.front()).value_or(""));
-    } else if (const auto daemon = live::find_daemon(system.row->facts, system.binary);
-               daemon && system.placement.is_supervised) {
-      files.insert(daemon.value());
-    }
-  }
-  for (const std::string& file : files) {
-    std::error_code ignored;
-    const auto bytes = std::filesystem::is_regular_file(file, ignored) ? read_file(file) : std::string();
-    // SHA-256 would take a second for a large server, and nothing here is hostile.
-    if (bytes) parts.insert(std::to_string(std::hash<std::string>()(bytes.value())));
-  }
-  return configs.empty() ? ""
-                         : fmt::format("{:016x}", std::hash<std::string>()(join({parts.begin(), parts.end()}, " ")));
 }
 
 void warn_of_expired_failures(const Matrix& matrix, Console& console) {

@@ -21,8 +21,6 @@ struct TargetError {
 };
 // A key of the file is refused if none of the runs that it is given to uses it. Each target counts alone.
 std::optional<TargetError> option_unused_by_all(const campaign::Matrix& matrix, const std::vector<ConfiguredRun>& runs);
-// See Matrix::tested. Empty without a live run.
-std::string digest_of_tested(const std::vector<runner::RunConfig>& configs);
 // Warns of each [[known]] table whose date has passed.
 void warn_of_expired_failures(const campaign::Matrix& matrix, Console& console);
 // Bad input: a live target with runs names no system. Stored campaigns may have such targets, which meant raftd.

@@ -2,46 +2,43 @@
 
 #include <faultline/formats.hpp>
 
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "adapters/features/campaign/moved_pages.hpp"
-#include "adapters/features/campaign/pages.hpp"
+#include "adapters/cli/judge.hpp"
+#include "adapters/features/campaign/ledger/result.hpp"
+#include "adapters/platform/spelling.hpp"
 #include "reports/campaign/campaign_lines.hpp"
 #include "reports/campaign/changes.hpp"
 #include "reports/finding_title.hpp"
 
 namespace faultline::cli {
+namespace {
+
+// A clean campaign whose pages could not all be written has failed.
+int final_exit_code(const CampaignReport& report) {
+  const int code = campaign_exit_code(report);
+  return code == 0 && !report.unwritten.empty() ? 3 : code;
+}
 
 void print_campaign(const CampaignReport& report, const std::filesystem::path& out, Console& console) {
-  const CampaignReport from_here = campaign::with_relative_commands(report);
-  console.summary(render_campaign_markdown(from_here));
+  console.summary(render_campaign_markdown(report));
   if (!console.json()) {
     // A hunt's commands name its folder as from here, and so does the path of its page.
-    const std::filesystem::path folder = report.hunt ? std::filesystem::path(from_here.folder) : out;
+    const std::filesystem::path folder = report.hunt ? std::filesystem::path(report.folder) : out;
     std::error_code ignored;
     const bool has_page = std::filesystem::exists(out / "index.html", ignored);  // The disk may be full.
     const std::string page = has_page ? (folder / "index.html").string() : "";
-    console.result(reports::campaign_for_terminal(from_here, page, console.style()));
+    console.result(reports::campaign_for_terminal(report, page, console.style()));
     return;
   }
-  const CampaignCounts counts = campaign_counts(report);
-  nlohmann::ordered_json object{{"schema", 1},
-                                {"verdict", campaign_verdict(report)},
-                                {"exit_code", campaign::final_exit_code(report)},
-                                {"reason", campaign_headline(report) + ": " + campaign_sentence(report)},
-                                {"campaign", report.name},
-                                {"directory", out.string()},
-                                {"runs", counts.runs},
-                                {"done", counts.done},
-                                {"valid", counts.valid},
-                                {"violated", counts.violated},
-                                {"known", counts.known},
-                                {"unknown", counts.unknown},
-                                {"broken", counts.broken},
-                                {"canaries_missed", counts.canaries_missed},
-                                {"new", counts.fresh},
-                                {"gone", report.gone.size()},
-                                {"seconds", report.seconds}};
+  auto object = campaign::counts_json(report);
+  object.update({{"exit_code", final_exit_code(report)},
+                 {"reason", campaign_headline(report) + ": " + campaign_sentence(report)},
+                 {"directory", out.string()},
+                 {"new", campaign_counts(report).fresh},
+                 {"gone", report.gone.size()},
+                 {"seconds", report.seconds}});
   if (!report.unwritten.empty()) object["unwritten"] = report.unwritten;
   if (report.comparison)
     object["comparison"] =
@@ -49,11 +46,28 @@ void print_campaign(const CampaignReport& report, const std::filesystem::path& o
   object["findings"] = nlohmann::ordered_json::array();
   for (const CampaignFinding& f : report.findings)
     object["findings"].push_back({{"id", f.id},
-                                  {"class", f.anomaly},
-                                  {"cause", f.cause},
+                                  {"class", f.example.detector},
+                                  {"cause", f.example.cause},
                                   {"title", reports::finding_title(f)},
-                                  {"repro", f.repro}});
+                                  {"repro", command_line(report.called_as, f.repeat, whole_path(out))}});
   console.result(object.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n");
+}
+
+}  // namespace
+
+int conclude_campaign(const Result<CampaignReport>& report, const std::filesystem::path& out, const Request& asked,
+                      Console& console, const std::optional<Error>& failure, bool is_stale) {
+  if (failure) console.error(failure->to_string());
+  if (!report) return fail(report.error(), console);
+  const int code = final_exit_code(report.value());
+  if (code == 0 && !failure && is_stale)
+    return fail(Error::bad_input(fmt::format("{}: its runs were done at {}, and say nothing about the system now",
+                                             out.string(), report.value().utc),
+                                 "name another directory with --out; `faultline merge` shows the stored result"),
+                console);
+  print_campaign(report.value(), out, console);
+  if (asked.open()) open_in_browser(out / "index.html", console);
+  return failure && code != invalid_exit ? failure->exit_code() : code;
 }
 
 }  // namespace faultline::cli

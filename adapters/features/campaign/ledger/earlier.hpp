@@ -18,23 +18,22 @@
 
 namespace faultline::campaign {
 
-struct PastFinding {
-  std::string id, target, workload, anomaly;
+// Only its identity, its counts and what it needs are stored.
+struct PastFinding : CampaignFinding {
   bool known = false;
-  std::size_t failed = 0, runs = 0;
-  std::string cause = {};  // empty in the files of version 0.1
 };
 
 struct PastCampaign {
   std::string name;  // of the campaign
   CampaignNight counts;
   std::vector<PastFinding> findings;
-  std::vector<std::string> cells;                             // "target × workload × nemesis" that ran
+  std::vector<Conditions> conditions;                         // that it has tested
   double seconds_per_simulated = 0, seconds_beside_live = 0;  // for the next campaign's estimate; 0: none ran
   TestMarks marks = {};                                       // of a hunt of a Raft
   std::set<std::string> played = {};     // its cases of the suite, by case_key(); empty up to version 0.6
   std::set<std::string> workloads = {};  // that ran; empty up to version 0.6
-  std::set<std::string> faults = {};     // see faults_had_by(); empty up to version 0.7
+  std::set<std::string> faults = {};     // that it had or has lost: "clock", "clock in CELL"; empty up to version 0.7
+  std::set<std::uint64_t> parts = {};    // see ResultsHeader; empty up to version 0.9
 };
 
 Result<PastCampaign> past_from(std::string_view json);
@@ -45,11 +44,16 @@ PastCampaign past_of(const CampaignReport& report);
 // `earlier` is oldest first.
 Baseline baseline_of(const std::vector<PastCampaign>& earlier);
 
-// Marks what is new, seen before or back after clean nights, adds the trend and what was not seen again. `earlier` is oldest first and all of this campaign.
-void compare(CampaignReport& report, const std::vector<PastCampaign>& earlier);
+// Marks what is new, seen before or back after clean nights, and lists what was not seen again or not tested. A night
+// counts as free of a finding only if it has met the conditions in which that appeared. `earlier` is oldest first.
+// Returns tonight's findings over the nights that its page shows, and then those of these nights that tonight lacks.
+std::vector<reports::FindingTrend> compare(CampaignReport& report, const std::vector<PastCampaign>& earlier);
 
-// Tonight's findings over the nights that its page shows, and then those of these nights that tonight lacks.
-std::vector<reports::FindingTrend> finding_trends(const CampaignReport& report,
-                                                  const std::vector<PastCampaign>& earlier);
+// Makes each missing fault required that an earlier night had. The result is then unknown, and so is the next one, until
+// the machine has the fault again or the user leaves it out.
+void require_lost_faults(std::vector<CampaignGoals>& tested, const std::set<std::string>& earlier);
+
+// The one entry for a night that was merged again with other shards. It keeps the findings of those that it now lacks.
+PastCampaign with_earlier_merge(PastCampaign night, const PastCampaign& earlier);
 
 }  // namespace faultline::campaign

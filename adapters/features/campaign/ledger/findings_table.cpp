@@ -1,8 +1,10 @@
-#include "findings_table.hpp"
-
+// findings.md: each [[finding]] with the version that showed it, a command, and how its runs and its control ended.
 #include <fmt/format.h>
 
+#include <ranges>
+
 #include "adapters/platform/spelling.hpp"
+#include "result.hpp"
 #include "run_options.hpp"
 
 namespace faultline::campaign {
@@ -31,30 +33,23 @@ std::string typed_command(const RunSpec& run, bool is_simulated) {
 
 }  // namespace
 
-void FindingsTable::add(const Record& record) {
-  const RunSpec& run = matrix_.runs[record.index];
-  if (const std::size_t controlled = matrix_.cells[run.cell].control_of; controlled != none) {
-    ++rows_[controlled].controls;
-    rows_[controlled].valid_controls += record.outcome == Outcome::valid ? 1 : 0;
+std::string findings_table(const Matrix& plan, const CampaignResult& result) {
+  std::vector<CampaignBehaviour> rows;
+  for (std::size_t index = 0; index < plan.canaries.size(); ++index) {
+    const Canary& finding = plan.canaries[index];
+    auto own =
+        result.runs | std::views::filter([&](const Record& one) { return plan.runs[one.index].canary == index; });
+    if (finding.what.empty() || own.empty()) continue;
+    const Record& example = *std::ranges::max_element(own, {}, std::bind_back(shows, std::cref(finding)));
+    const RunSpec& run = plan.runs[example.index];
+    rows.push_back({example.version.empty() ? plan.targets[run.target].name : example.version, finding.what,
+                    finding.status, finding.source, typed_command(run, plan.simulated(run)),
+                    result.report.canaries[index].done, result.report.canaries[index].found});
+    for (const auto& [planned, cell] : std::views::zip(plan.cells, result.report.cells)) {
+      rows.back().controls += planned.control_of == index ? cell.runs - cell.not_run : 0;
+      rows.back().valid_controls += planned.control_of == index ? cell.valid : 0;
+    }
   }
-  if (run.canary == none) return;
-  const Canary& finding = matrix_.canaries[run.canary];
-  CampaignBehaviour& row = rows_[run.canary];
-  const bool is_found = shows(record, finding);
-  if (row.runs == 0 || (is_found && row.found == 0)) {
-    row.system = record.version.empty() ? matrix_.targets[run.target].name : record.version;
-    row.what = finding.what;
-    row.status = finding.status;
-    row.source = finding.source;
-    row.command = typed_command(run, matrix_.simulated(run));
-  }
-  ++row.runs;
-  row.found += is_found ? 1 : 0;
-}
-
-std::string FindingsTable::markdown() const {
-  std::vector<CampaignBehaviour> rows = rows_;
-  std::erase_if(rows, [](const CampaignBehaviour& row) { return row.what.empty(); });
   return rows.empty() ? "" : render_behaviours(rows);
 }
 

@@ -42,20 +42,20 @@ void GoalSums::add(const Record& record) {
   sum.named_groups = groups_required_by(matrix_.hunt ? matrix_.targets[matrix_.hunt->target].options : run.options);
   for (TestGoal goal : record.goals) {
     // The count of undecided and idle runs already says this.
-    if (goal.name == "enough answers" || goal.name == "any fault") continue;
+    if (goal.id == TestGoal::Id::answers || goal.id == TestGoal::Id::any_fault) continue;
     // A run that has its finding may have stopped before the rest was tried.
     if (record.outcome == Outcome::invalid && !goal.is_met() && goal.area != TestGoal::Area::fault) continue;
     if (matrix_.hunt) {
       // A hunt chooses its rates, and some of its runs overload the system on purpose.
-      if (goal.name == "the requested rate") continue;
+      if (goal.id == TestGoal::Id::rate) continue;
       // One workload's reads are no evidence for another's.
-      const bool is_of_workload = goal.area == TestGoal::Area::operation || goal.name == "model";
+      const bool is_of_workload = goal.area == TestGoal::Area::operation || goal.id == TestGoal::Id::model;
       if (is_of_workload) goal.name += " in " + matrix_.cells[run.cell].workload;
       // The hunt chose the faults of its runs, and their workloads unless the user did.
       const bool is_users = is_of_workload && !matrix_.hunt->workloads.empty();
       if (!is_users) goal.need = std::min(goal.need, TestGoal::Need::noted);
       // In a hunt, only the user's regression tests have a given schedule.
-      if (goal.name == "the scheduled actions") goal.need = TestGoal::Need::required;
+      if (goal.id == TestGoal::Id::scheduled_actions) goal.need = TestGoal::Need::required;
     }
     add_goal(sum.goals, goal);
   }
@@ -84,8 +84,10 @@ std::vector<CampaignGoals> GoalSums::sums(bool is_whole) const {
     // A hunt samples among the groups, so no run need have had a goal for one of them.
     for (const std::string& group : matrix_.hunt ? own.named_groups : std::vector<std::string>()) {
       if (group != "none" && std::ranges::count(sum.goals, group, &TestGoal::name) == 0)
-        sum.goals.push_back(
-            {.area = TestGoal::Area::fault, .name = group, .reason = "the hunt ended before a run had tried it"});
+        sum.goals.push_back({.area = TestGoal::Area::fault,
+                             .name = group,
+                             .reason = "the hunt ended before a run had tried it",
+                             .id = TestGoal::Id::fault});
     }
     if (matrix_.hunt) count_stronger_faults(sum.goals, "power", "slow-sync");
     if (matrix_.hunt && std::ranges::count(own.named_groups, "kill") == 0) {

@@ -167,7 +167,7 @@ class Expansion {
       for (std::size_t i = 0; i < turn.size(); ++i) {
         const auto& [name, items] = block.lists[i];
         options[name] = items[turn[i]].text;
-        cell.nemesis += fmt::format(" {}={}", name, items[turn[i]].text);
+        cell.nemesis += " " + *cell.settings.insert(name + "=" + items[turn[i]].text).first;
       }
       if (matrix_.targets[base.target].is_target_implied && options.contains("system")) options.erase("target");
       if (block.is_control) cell.nemesis += " control=" + block.canary;

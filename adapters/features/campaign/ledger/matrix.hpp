@@ -15,11 +15,12 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
+#include "build.hpp"
 #include "marks.hpp"
 #include "reports/identity.hpp"
 
@@ -84,8 +85,9 @@ struct RunSpec {
 
 struct Cell {
   std::size_t target = 0, canary = none;
-  std::string workload, nemesis;  // nemesis with further lists behind it: "kill nodes=5"
-  std::size_t control_of = none;  // a canary
+  std::string workload, nemesis;        // nemesis with further lists behind it: "kill nodes=5"
+  std::size_t control_of = none;        // a canary
+  std::set<std::string> settings = {};  // from those lists: "nodes=5"
 };
 
 // A hunt or a suite, which plans its own runs. Its matrix has those that are done.
@@ -105,10 +107,9 @@ struct Matrix {
   std::vector<Cell> cells;
   std::deque<RunSpec> runs;
   std::optional<Hunt> hunt = {};
-  std::string hash;         // of all that decides what is run
-  std::string tested = {};  // a digest of the programs and descriptions, which the command line adds
-  std::string commit = {};  // of the tested system, likewise
-  Baseline baseline = {};   // from the earlier nights, or from --baseline
+  std::string hash;        // of all that decides what is run
+  Build build = {};        // The command line adds it.
+  Baseline baseline = {};  // from the earlier nights, or from --baseline
 
   [[nodiscard]] bool simulated(const RunSpec& run) const { return targets[run.target].simulated; }
 };

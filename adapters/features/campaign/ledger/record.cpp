@@ -9,12 +9,13 @@
 #include <algorithm>
 #include <array>
 #include <faultline/formats.hpp>
+#include <filesystem>
 
-#include "goal_json.hpp"
 #include "history/notes/causes/rust_names.hpp"
 #include "history/notes/raft/raft_rules.hpp"
 #include "history/notes/stored_fields.hpp"
 #include "reports/outcome.hpp"
+#include "reports/stored/fields.hpp"
 #include "reports/stored/verdict.hpp"
 #include "run_options.hpp"
 
@@ -33,6 +34,7 @@ void list_fields(auto& io, Measured& measured) {
   io.if_set("directory", measured.directory);
   io.if_set("system", measured.system);
   io.if_set("earlier", measured.earlier);
+  io.if_set("seed", measured.seed);
 }
 
 void list_fields(auto& io, Planned& planned) {
@@ -83,85 +85,38 @@ void file_symptoms(std::vector<Finding>& findings) {
   }
 }
 
-// The detector that fires first is the nearest to the bug, and the others see its consequences.
-std::vector<Finding> simulated_findings(const std::vector<std::string>& detectors, const std::string& sentence) {
-  std::vector<Finding> findings;
-  for (const std::string& detector : detectors)
-    findings.push_back(
-        {.detector = detector, .sentence = sentence, .origin = Origin::simulator, .cause = detectors.front()});
-  return findings;
-}
-
-void list_finding(auto& io, Finding& finding) {
-  io("class", finding.detector);
-  io.if_set("cause", finding.cause);
-  io.if_set("own_cause", finding.own_cause);
-  io.if_set("signature", finding.signature);
-  io.if_set("follows_skew", finding.follows_skew);
-  io.if_set("log_line", finding.key_line);
-  io("sentence", finding.sentence);
-}
-
-Json finding_json(Finding finding) {
-  if (!finding.is_of_nodes()) finding.signature.clear();
-  FieldWriter<Json> io;
-  list_finding(io, finding);
-  return io.object();
-}
-
-Finding finding_from(const Value& object) {
-  Finding finding;
-  const FieldReader io{object};
-  list_finding(io, finding);
-  finding.origin = finding.signature.empty() ? Origin::history : Origin::nodes;
-  return finding;
-}
-
-// The goals and properties of a record stand between these two lists.
-void list_counts(auto& io, Record& record) {
+void list_details(auto& io, Record& record) {
+  io.if_set("sentence", record.sentence);
+  io.if_set("findings", record.findings);
+  io.if_set("planned", record.planned);
+  io.if_set("regression", record.regression);
   io.if_set("vacuous", record.vacuous);
+  io.if_set("unchecked", record.is_unchecked);
   io("operations", record.operations);
   io("ok", record.ok);
   io("info", record.info);
   io("under_fault", record.under_fault);
   io("leader_changes", record.leader_changes);
   io("faults", record.faults);
-}
-
-void list_details(auto& io, Record& record) {
+  io.if_set("tested", record.goals);
+  io.if_set("properties", record.properties);
   io.if_set("excused_causes", record.excused_causes);
   io.if_set("raft_situations", record.raft_situations);
   io.if_set("probes", record.probes);
   io.if_set("hash", record.hash);
   io.if_set("shape", record.shape);
   io.if_set("shrunk", record.shrunk);
+  io.if_set("shrunk_run", record.has_shrunk_run);
   io.if_set("story", record.story);
   io.if_set("first_failing", record.first_failing);
   io.if_set("version", record.version);
 }
 
-// Campaigns of version 0.1 stored only the classes of anomalies.
-Value upgraded_line(std::string_view text) {
-  const Value line = stored::parse_verdict(text);
-  std::vector<Value> findings;
-  for (const Value& name : items_in(line.get("classes"))) {
-    const auto has_class = [&name](const Value& finding) { return finding.get("class") == name; };
-    const auto is_in = [&](const char* list) { return std::ranges::any_of(items_in(line.get(list)), has_class); };
-    if (!is_in("of_history") && !is_in("of_nodes"))
-      findings.push_back(Value::map({{"class", name}, {"sentence", line.get("sentence")}}));
-  }
-  findings.append_range(items_in(line.get("of_history")));
-  return with_entry(line, "of_history", Value::list(std::move(findings)));
-}
-
-std::vector<Finding> findings_in_line(const Value& line) {
-  if (!line.get("hash").is_null())
-    return simulated_findings(strings_in<std::vector<std::string>>(line.get("classes")),
-                              as_string(line.get("sentence")));
-  std::vector<Finding> findings;
-  for (const char* list : {"of_history", "of_nodes"})
-    std::ranges::transform(items_in(line.get(list)), std::back_inserter(findings), finding_from);
-  return findings;
+// The evidence stays in the run's directory.
+Finding without_evidence(Finding finding) {
+  finding.sentence = clip(finding.sentence, longest_sentence);
+  finding.evidence = finding.stack = finding.consequences = {};
+  return finding;
 }
 
 // It takes the place of the packages that were asked for and draw its kind. One that drew nothing stays, as asked for in vain.
@@ -243,13 +198,11 @@ void read_live(Record& record, const Value& object, bool is_of_hunt) {
     // The class of a violation that could not be explained, as stored signatures have it.
     if (finding.detector == "no-legal-order" && items_in(object.get("anomalies")).empty())
       finding.detector = "not-linearizable";
-    finding.sentence = clip(finding.sentence, longest_sentence);
-    record.findings.push_back(std::move(finding));
+    record.findings.push_back(without_evidence(std::move(finding)));
   }
   // One cause may show as several classes, and a canary may expect any of them.
   for (const Value& anomaly : items_in(object.get("anomalies"))) {
-    Finding symptom = finding_from(anomaly);
-    symptom.sentence = clip(symptom.sentence, longest_sentence);
+    Finding symptom = without_evidence(read_stored<Finding>(anomaly));
     if (std::ranges::count(record.findings, symptom.detector, &Finding::detector) == 0)
       record.findings.push_back(std::move(symptom));
   }
@@ -278,11 +231,24 @@ std::vector<std::string> Record::classes() const {
   return names;
 }
 
+// The detector that fires first is the nearest to the bug, and the others see its consequences.
+std::vector<Finding> simulated_findings(const std::vector<std::string>& detectors, const std::string& sentence) {
+  std::vector<Finding> findings;
+  for (const std::string& detector : detectors)
+    findings.push_back(
+        {.detector = detector, .sentence = sentence, .origin = Origin::simulator, .cause = detectors.front()});
+  return findings;
+}
+
+bool expects(const Canary& canary, const Finding& finding) {
+  return std::ranges::any_of(canary.expect, [&finding](const std::string& wanted) {
+    return same_class(finding.detector, wanted) || finding.cause == wanted ||
+           causes::same_rust_panic(finding.cause, wanted);
+  });
+}
+
 bool shows(const Record& record, const Canary& canary) {
-  const auto is_expected = [](const Finding& seen, const std::string& wanted) {
-    return same_class(seen.detector, wanted) || seen.cause == wanted || causes::same_rust_panic(seen.cause, wanted);
-  };
-  return std::ranges::find_first_of(record.findings, canary.expect, is_expected) != record.findings.end();
+  return std::ranges::any_of(record.findings, std::bind_front(expects, std::cref(canary)));
 }
 
 bool add_excused_causes(std::set<std::string>& seen, const Record& record) {
@@ -297,50 +263,37 @@ std::string to_line(Record record, bool with_measured) {
   io("run", record.run);
   io("outcome", std::string(to_string(record.outcome)));
   io.if_set("classes", record.classes());
-  io.if_set("sentence", record.sentence);
-  Json object = io.object();
-  for (const Finding& finding : record.findings) {
-    if (finding.origin != Origin::simulator)
-      object[finding.is_of_nodes() ? "of_nodes" : "of_history"].push_back(finding_json(finding));
-  }
-  FieldWriter<Json> rest;
-  if (record.planned) rest("planned", record.planned);
-  if (!record.regression.findings.empty()) rest("regression", record.regression);
-  list_counts(rest, record);
-  std::vector<Json> goals;
-  std::ranges::transform(record.goals, std::back_inserter(goals), goal_json);
-  rest.if_set("tested", goals);
-  if (!record.properties.empty()) rest("properties", evidence_json(record.properties));
-  list_details(rest, record);
+  list_details(io, record);
   for (double* seconds : {&record.measured.seconds, &record.measured.seconds_check, &record.measured.cpu_seconds})
     *seconds = rounded(*seconds);
-  if (with_measured) rest("measured", record.measured);
-  object.update(rest.object());
-  return object.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+  if (with_measured) io("measured", record.measured);
+  return io.object().dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
 Result<Record> record_from(std::string_view line) {
-  const Value object = upgraded_line(line);
+  const Value object = stored::parse_verdict(line);
   const FieldReader io{object};
   Record record{.index = as_count(object.get("index")), .run = as_string(object.get("run"))};
   if (record.run.empty() || object.get("index").is_null())
     return Error::environment("this is not a line of a campaign's results");
   io("outcome", as_word(record.outcome, outcome_words));
-  io("sentence", record.sentence);
-  record.findings = findings_in_line(object);
-  io("planned", record.planned);
-  io("regression", record.regression);
-  list_counts(io, record);
-  record.goals = stored::goals_in(object);
-  record.properties = stored::properties_in(object);
   list_details(io, record);
   io("measured", record.measured);
+  // Versions up to 0.9 stored the command of the shrunk run as a story, with the path that it had then.
+  if (record.story.starts_with("With the fewest faults: "))
+    record.has_shrunk_run = !std::exchange(record.story, {}).empty();
+  // A failure must stay one, whatever has become of its line.
+  if (record.outcome == Outcome::invalid && record.findings.empty())
+    return Error::environment("this failure has no finding");
   return record;
 }
 
 Record read_outcome(const Matrix& matrix, const RunSpec& run, int exit_code, std::string_view printed) {
+  return record_of_verdict(matrix, run, exit_code, stored::parse_verdict(printed));
+}
+
+Record record_of_verdict(const Matrix& matrix, const RunSpec& run, int exit_code, const Value& object) {
   Record record{.index = run.index, .run = run.id, .faults = asked_faults(run)};
-  const Value object = stored::parse_verdict(printed);
   if (!object.is_map()) {
     record.sentence = fmt::format("it exited with {} and printed no result", exit_code);
     record.printed_nothing = true;
@@ -349,6 +302,7 @@ Record read_outcome(const Matrix& matrix, const RunSpec& run, int exit_code, std
   const std::span<const Value> failures = items_in(object.get("failures"));
   if (!matrix.simulated(run)) record.printed_directory = as_string(object.get("run"));
   if (matrix.simulated(run) && !failures.empty()) record.printed_directory = as_string(failures.front().get("run"));
+  if (run.has_fresh_seed) read_field(record.measured.seed, object.get("seed"));
   const bool agrees = object.get("exit_code") == Value(exit_code);
   constexpr std::array by_exit_code{Outcome::valid, Outcome::invalid, Outcome::unknown};
   if (agrees && exit_code >= 0 && exit_code < std::ssize(by_exit_code))
@@ -366,6 +320,12 @@ Record read_outcome(const Matrix& matrix, const RunSpec& run, int exit_code, std
     record.findings.push_back({.detector = "not-linearizable", .sentence = record.sentence});
   if (record.outcome != Outcome::invalid) record.findings.clear();
   return record;
+}
+
+RunSpec with_seed_of(const Record& record, RunSpec run) {
+  run.seed = record.measured.seed.value_or(run.seed);
+  if (record.measured.seed) run.has_fresh_seed = false;
+  return run;
 }
 
 void add_planned_run(Matrix& matrix, Record& record) {
@@ -427,9 +387,10 @@ void add_faults(Record& record, std::string_view printed) {
   const Value object = object_in(printed);
   if (!object.is_map()) return;
   for (const Value& other : items_in(object.get("other_findings"))) {
-    Finding& finding = record.findings.emplace_back(finding_from(other));
-    finding.sentence = fmt::format("{} It appeared with fewer faults, in {}.", clip(finding.sentence, longest_sentence),
-                                   as_string(other.get("run")));
+    Finding& finding = record.findings.emplace_back(read_stored<Finding>(other));
+    finding.sentence = fmt::format(
+        "{} It appeared with fewer faults, in {} within its run.", clip(finding.sentence, longest_sentence),
+        std::filesystem::path(as_string(other.get("run"))).lexically_relative(record.printed_directory).string());
   }
   if (as_count(object.get("measured")) == 0) return;
   std::string text = record.shrunk.empty() ? "" : record.shrunk + "; ";
@@ -441,8 +402,7 @@ void add_faults(Record& record, std::string_view printed) {
                     as_string(object.get("unit")) == "episode" ? "episode" : "fault", left + removed == 1 ? "" : "s",
                     object.get("one_minimal") == Value(false) ? "left when the time ran out" : "needed",
                     kinds.empty() ? "none" : join(kinds, ", "));
-    const std::string repro = as_string(object.get("repro"));
-    if (!repro.empty()) record.story = clip("With the fewest faults: " + repro + "\n", longest_story);
+    record.has_shrunk_run = object.get("run").is_string();
     text += fmt::format("; fails in {} of {} runs", as_count(object.get("failed")), as_count(object.get("measured")));
     if (const auto needed = strings_in<std::vector<std::string>>(object.get("parameters")); !needed.empty())
       text += "; needs " + join(needed, ", ");

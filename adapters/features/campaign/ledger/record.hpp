@@ -1,4 +1,4 @@
-// A Record is what one finished run showed, as one line of results.jsonl.
+// A Record is what one attempt at a run showed, as one line of results.jsonl.
 //
 // A campaign appends one line per finished run and syncs it: a run is done when its line is there, and not before. A line that has no end
 // is of a process that was killed while it wrote; it does not count. What depends on the machine and the hour stands apart, in
@@ -42,7 +42,8 @@ struct Measured {
   std::string earlier;                       // why an earlier attempt broke
   std::uint64_t began_ms = 0, ended_ms = 0;  // since 1970
   double cpu_seconds = 0;                    // of all its processes
-  std::string system = {};  // the description of a failed run, as it is named from the working directory
+  std::string system = {};                 // the description of a failed run, as it is named from the working directory
+  std::optional<std::uint64_t> seed = {};  // if the run has chosen a fresh one
 };
 
 // How a hunt planned a run: all that its matrix needs to know.
@@ -57,6 +58,7 @@ struct Planned {
 struct Regression {
   std::string test = {};
   std::vector<std::string> findings = {};  // their ids; empty in all other runs
+  friend bool operator==(const Regression&, const Regression&) = default;
 };
 
 struct Record {
@@ -84,13 +86,17 @@ struct Record {
   std::vector<std::string> excused_causes = {};  // of failures of nodes that are no findings
   Regression regression = {};
   std::map<std::string, std::uint64_t> raft_situations = {};  // see MessageSummary
-  bool is_partial = false;  // It has a finding, and was broken off; its sentences store that.
+  bool is_partial = false;      // It has a finding, and was broken off; its sentences store that.
+  bool is_unchecked = false;    // It broke, and left a history that no check has finished.
+  bool has_shrunk_run = false;  // Its directory has `shrunk`, the run with the fewest faults.
+  std::string stored_id = {};   // of its finding, if that is all that the shard of an earlier suite has stored
 
   // The classes of its findings, each once.
   [[nodiscard]] std::vector<std::string> classes() const;
 };
 
-// Whether the run has one of the classes that the canary expects.
+// Whether the canary expects the class or the cause of this finding, or of one that the run has.
+bool expects(const Canary& canary, const Finding& finding);
 bool shows(const Record& record, const Canary& canary);
 
 // Adds the run's excused causes to those that were seen, and returns whether one is new.
@@ -99,10 +105,17 @@ bool add_excused_causes(std::set<std::string>& seen, const Record& record);
 // One line, with its end. Without `measured` the line of a simulated run is reproducible.
 std::string to_line(Record record, bool with_measured);
 Result<Record> record_from(std::string_view line);
+// For a simulated run, from the names of its detectors.
+std::vector<Finding> simulated_findings(const std::vector<std::string>& detectors, const std::string& sentence);
 
 // What a run printed (one JSON object) and its exit code, as a record without shape. A broken run says so: exit codes 3, 64 and any that
 // does not belong to what was printed, and output that cannot be read.
 Record read_outcome(const Matrix& matrix, const RunSpec& run, int exit_code, std::string_view printed);
+// The same for the upgraded verdict of a live run.
+Record record_of_verdict(const Matrix& matrix, const RunSpec& run, int exit_code, const Value& object);
+
+// The run with the seed that it had in this attempt.
+RunSpec with_seed_of(const Record& record, RunSpec run);
 
 // Adds the run of a hunt's record to the matrix, and gives the record its index. REQUIRES: it has `planned`.
 void add_planned_run(Matrix& matrix, Record& record);

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <cmath>
+#include <ranges>
 
-#include "adapters/platform/spelling.hpp"
 #include "history/base/phrases.hpp"
 #include "run_options.hpp"
 
@@ -69,27 +69,18 @@ std::string earlier_version(const Subject& target, const std::string& a, const s
   return a.empty() ? b : a;
 }
 
-// A run directory names its description by an absolute path, which does not exist where a CI artifact is downloaded.
-std::string system_option(const RunSpec& run, const Record& record) {
-  if (!run.options.contains("system")) return {};
-  const std::string& relative = record.measured.system;
-  return " --system " + shell_word(relative.empty() ? run.options.at("system") : relative);
-}
-
 // How a person repeats one finding: by the replay of its run if that was kept, or else by the run's command.
-std::string repro_of(const Matrix& matrix, const Record& record, const Finding& finding, const std::string& directory) {
+Command repeat_of(const Matrix& matrix, const Record& record, const Finding& finding) {
   const RunSpec& run = matrix.runs[record.index];
-  const std::string& kept = record.measured.directory;
-  if (kept.empty()) {
-    std::string command = called_as();
-    for (const std::string& word : child_command(matrix, run)) command += " " + shell_word(word);
-    return command;
+  if (record.measured.directory.empty()) {
+    const std::vector<std::string> words = child_command(matrix, with_seed_of(record, run));
+    return {.verb = words.front(), .options = {words.begin() + 1, words.end()}};
   }
-  std::string command =
-      command_on("replay", directory.empty() ? kept : directory + "/" + kept) + system_option(run, record);
-  if (!matrix.simulated(run) && record.findings.size() > 1)
-    command += " --finding " + shell_word(finding_name(finding));
-  return command;
+  // A run directory names its description by a whole path, which does not exist where a CI artifact is downloaded.
+  Command replay{.verb = "replay", .path = record.measured.directory, .system = record.measured.system};
+  if (replay.system.empty() && run.options.contains("system")) replay.system = run.options.at("system");
+  if (!matrix.simulated(run) && record.findings.size() > 1) replay.options = {"--finding", finding_name(finding)};
+  return replay;
 }
 
 // The findings that the run would have had without this broken rule. Stored ids and [[known]] tables may name them.
@@ -116,12 +107,17 @@ void add_symptoms(std::vector<Finding>& symptoms, const Finding& finding, const 
 
 }  // namespace
 
-FindingTally::FindingTally(const Matrix& matrix, std::string today, std::string directory)
-    : matrix_(matrix), today_(std::move(today)), directory_(std::move(directory)) {}
+FindingTally::FindingTally(const Matrix& matrix, std::string today) : matrix_(matrix), today_(std::move(today)) {}
 
 FindingScope FindingTally::scope_of(const Record& record) const {
   const Cell& cell = matrix_.cells[matrix_.runs[record.index].cell];
   return {.target = matrix_.targets[cell.target].name, .workload = cell.workload, .nemesis = cell.nemesis};
+}
+
+Conditions FindingTally::conditions_of(std::size_t cell, Names faults) const {
+  const Cell& own = matrix_.cells[cell];
+  faults.insert(own.settings.begin(), own.settings.end());
+  return {matrix_.targets[own.target].name, own.workload, own.nemesis, std::move(faults)};
 }
 
 Sighting FindingTally::sighting_of(const Finding& finding, const std::string& id, const Record& record) const {
@@ -149,24 +145,29 @@ Sighting FindingTally::sighting_of(const Finding& finding, const std::string& id
 
 std::vector<Sighting> FindingTally::identify(const Record& record) const {
   const FindingScope scope = scope_of(record);
+  const std::size_t canary = matrix_.runs[record.index].canary;
   std::vector<Sighting> sightings;
   Names seen;
   for (const Finding& finding : record.findings) {
     if (!seen.insert(finding_name(finding)).second) continue;
-    std::string id = finding_id(scope.target, finding, matrix_.known);
+    std::string id = record.stored_id.empty() ? finding_id(scope.target, finding, matrix_.known) : record.stored_id;
     const auto ancestor = std::ranges::find_if(inherited_, [&](const auto& old) {
       const bool is_taken = std::ranges::count(sightings, old.first.second, &Sighting::id) > 0;
       return old.first.first == scope.target && same_finding(old.second, finding) && !is_taken;
     });
     if (ancestor != inherited_.end() && !finding.cause.empty() && runs_with(id) == 0) id = ancestor->first.second;
-    sightings.push_back(sighting_of(finding, id, record));
+    // One cause may show as several classes, and the canary may name any of them.
+    const auto is_named = [&](const Finding& form) {
+      return canary != none && finding_name(form) == finding_name(finding) && expects(matrix_.canaries[canary], form);
+    };
+    sightings.emplace_back(sighting_of(finding, id, record)).is_expected =
+        std::ranges::any_of(record.findings, is_named);
   }
   return sightings;
 }
 
-bool FindingTally::is_known(const Record& record) const {
-  const auto is_accepted = [](const Sighting& sighting) { return sighting.known.is_accepted; };
-  return !record.findings.empty() && std::ranges::all_of(identify(record), is_accepted);
+bool FindingTally::is_accounted_for(const Record& record) const {
+  return !record.findings.empty() && std::ranges::all_of(identify(record), &Sighting::is_accounted_for);
 }
 
 std::map<std::string, std::string> FindingTally::programs() const {
@@ -176,32 +177,47 @@ std::map<std::string, std::string> FindingTally::programs() const {
   return by_target;
 }
 
-void FindingTally::add(const Record& record) {
+void FindingTally::add(std::span<const Record> attempts) {
+  const Record& record = attempts.front();
   const RunSpec& run = matrix_.runs[record.index];
   // A run that broke could not have shown a finding, and its program may never have told its release.
   if (record.outcome == Outcome::broken) return;
   const std::string program = matrix_.simulated(run) ? simulated_program(run) : record.version;
   if (!program.empty()) programs_[matrix_.targets[run.target].name].insert(program);
-  if (run.canary != none) return;
   ++runs_by_cell_[run.cell];
+  if (record.outcome != Outcome::unknown) {
+    Conditions& met = decided_by_cell_.try_emplace(run.cell, conditions_of(run.cell, {})).first->second;
+    met.parts.value().merge(injected_kinds(record));
+    ++met.runs;
+  }
   ++runs_by_workload_and_faults_[{matrix_.cells[run.cell].workload, injected_kinds(record)}];
   for (const std::string& setting : sampled_settings(record)) {
     ++runs_by_setting_[setting];
     ++runs_by_setting_[name_of_setting(setting)];
   }
-  for (const Sighting& sighting : identify(record)) count(record, sighting);
+  std::set<std::pair<std::string, bool>> counted;
+  for (const Record& attempt : attempts) {
+    for (const Sighting& seen : identify(attempt)) {
+      if (!seen.is_expected && counted.emplace(seen.id, seen.known.is_accepted).second) count(attempt, seen);
+    }
+  }
+}
+
+// The cells of a hunt are only its stages, each of which takes other faults in each run.
+std::vector<Conditions> FindingTally::conditions() const {
+  std::vector<Conditions> all(std::from_range, std::views::values(decided_by_cell_));
+  Names of_hunt;
+  for (const Conditions& cell : matrix_.hunt ? std::span(all) : std::span<Conditions>())
+    of_hunt.insert_range(cell.parts.value());
+  for (Conditions& cell : all) cell.parts.value().insert_range(of_hunt);
+  return all;
 }
 
 FindingTally::Entry FindingTally::first_entry(const Record& record, const Sighting& sighting) const {
   const FindingScope scope = scope_of(record);
   const Finding& finding = sighting.finding;
-  CampaignFinding shown{.id = sighting.id,
-                        .target = scope.target,
-                        .workload = scope.workload,
-                        .anomaly = finding.detector,
-                        .shape = "not shrunk"};
-  shown.sentence = finding.sentence;
-  shown.is_of_nodes = finding.is_of_nodes();
+  CampaignFinding shown{
+      .id = sighting.id, .target = scope.target, .workload = scope.workload, .example = finding, .shape = "not shrunk"};
   shown.is_regression = sighting.is_regression;
   if (const KnownFinding* table = sighting.known.table) {
     shown.state = sighting.known.is_accepted ? FindingState::known : FindingState::overdue;
@@ -213,12 +229,15 @@ FindingTally::Entry FindingTally::first_entry(const Record& record, const Sighti
   if (same_finding(finding, leading_finding(record))) {
     shown.story = record.story;
     shown.shrunk = record.shrunk;
+    if (record.has_shrunk_run && !record.measured.directory.empty())
+      shown.repeat_shrunk = {"run", record.measured.directory + "/shrunk/run.toml"};
   }
   for (const Finding& other : record.findings) {
     if (!finding.is_of_nodes() && other.is_of_nodes() && !other.cause.empty()) remember(shown.only_with, other.cause);
   }
-  shown.repro = repro_of(matrix_, record, finding, directory_);
-  shown.system_option = system_option(matrix_.runs[record.index], record);
+  shown.repeat = repeat_of(matrix_, record, finding);
+  if (const std::size_t canary = matrix_.runs[record.index].canary; canary != none)
+    shown.canary = matrix_.canaries[canary].name;
   if (!record.measured.directory.empty()) shown.page = record.measured.directory + "/report.html";
   return {
       .shown = std::move(shown), .common_faults = injected_kinds(record), .common_settings = sampled_settings(record)};
@@ -226,7 +245,7 @@ FindingTally::Entry FindingTally::first_entry(const Record& record, const Sighti
 
 Finding FindingTally::leading_finding(const Record& record) const {
   for (const Sighting& sighting : identify(record)) {
-    if (!sighting.known.is_accepted) return sighting.finding;
+    if (!sighting.is_accounted_for()) return sighting.finding;
   }
   return record.findings.front();
 }
@@ -245,21 +264,22 @@ void FindingTally::count(const Record& record, const Sighting& sighting) {
   const std::pair key(sighting.id, sighting.known.is_accepted);
   if (!entries_.contains(key)) entries_.emplace(key, first_entry(record, sighting));
   Entry& entry = entries_.at(key);
-  entry.cells.insert(run.cell);
+  keep_common(entry.faults_by_cell.try_emplace(run.cell, injected_kinds(record)).first->second, injected_kinds(record));
   entry.workloads.insert(scope.workload);
   entry.needs_faults = entry.needs_faults && !injected_kinds(record).empty();
   keep_common(entry.common_faults, injected_kinds(record));
   keep_common(entry.common_settings, sampled_settings(record));
 
   CampaignFinding& shown = entry.shown;
-  shown.follows_skew = finding.follows_skew && (shown.failed == 0 || shown.follows_skew);
+  shown.example.follows_skew = shown.example.follows_skew && finding.follows_skew;
+  if (run.canary == none) shown.canary.clear();
   ++shown.failed;
   // The runs need not end in their order, so the one that was kept may come later.
   if (shown.page.empty() && !record.measured.directory.empty()) {
     shown.page = record.measured.directory + "/report.html";
-    shown.repro = repro_of(matrix_, record, finding, directory_);
+    shown.repeat = repeat_of(matrix_, record, finding);
   }
-  if (shown.cause.empty()) shown.cause = finding.cause;
+  if (shown.example.cause.empty()) shown.example.cause = finding.cause;
   std::erase_if(shown.only_with, [&](const std::string& cause) { return !has_cause(record, cause); });
   remember(shown.classes, finding.detector);
   add_symptoms(shown.symptoms, finding, record);
@@ -307,15 +327,18 @@ FindingTally::Frequencies FindingTally::fault_frequencies() const {
 
 CampaignFinding FindingTally::with_rate(const Entry& entry) const {
   CampaignFinding shown = entry.shown;
-  if (!matrix_.hunt) {
-    for (const std::size_t cell : entry.cells) shown.runs += runs_by_cell_.at(cell);
-    return shown;
+  for (const auto& [cell, faults] : entry.faults_by_cell) {
+    shown.needs.push_back(conditions_of(cell, faults));
+    // A failure of the nodes may come with any workload.
+    if (shown.example.is_of_nodes()) shown.needs.back().workload.clear();
+    if (!matrix_.hunt) shown.runs += runs_by_cell_.at(cell);
   }
+  if (!matrix_.hunt) return shown;
   shown.common_faults = beyond_chance(entry.common_faults, shown.failed, fault_frequencies());
   shown.common_settings = beyond_chance(entry.common_settings, shown.failed, setting_frequencies());
   for (const auto& [kind_of_run, runs] : runs_by_workload_and_faults_) {
     const auto& [workload, faults] = kind_of_run;
-    const bool has_workload = shown.is_of_nodes || entry.workloads.contains(workload);
+    const bool has_workload = shown.example.is_of_nodes() || entry.workloads.contains(workload);
     const bool has_faults = faults.empty() ? !entry.needs_faults : std::ranges::includes(faults, shown.common_faults);
     if (has_workload && has_faults) shown.runs += runs;
   }
@@ -326,7 +349,7 @@ std::vector<CampaignFinding> FindingTally::findings() const {
   std::vector<CampaignFinding> findings;
   for (const auto& [key, entry] : entries_) {
     CampaignFinding& shown = findings.emplace_back(with_rate(entry));
-    const Subject& target = matrix_.targets[matrix_.cells[*entry.cells.begin()].target];
+    const Subject& target = matrix_.targets[matrix_.cells[entry.faults_by_cell.begin()->first].target];
     shown.flaky = !target.simulated && shown.failed < shown.runs;
   }
   std::ranges::stable_sort(findings, {}, [](const CampaignFinding& one) {

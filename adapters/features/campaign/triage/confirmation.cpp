@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
-#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/run/results/run_directory.hpp"
+#include "adapters/run/results/stored_run.hpp"
 #include "call_sweep.hpp"
 #include "reports/words.hpp"
 #include "trials.hpp"
@@ -41,14 +41,15 @@ bool lacks_only_effect_of_actions(const Trial& trial, const History& history) {
   };
   const std::vector<FaultRecord> faults = fault_records(history);
   if (faults.empty() || !std::ranges::all_of(faults, is_refused)) return false;
-  const auto verdict = read_file(trial.outcome.directory + "/verdict.json");
-  if (!verdict || trial.outcome.history_verdict != VerdictKind::valid) return false;
-  const auto is_other_gap = [](const TestGoal& goal) { return goal.makes_unknown() && goal.name != "any fault"; };
+  const runner::StoredRun run(trial.outcome.directory);
+  if (!run.has_verdict() || trial.outcome.history_verdict != VerdictKind::valid) return false;
+  const auto is_other_gap = [](const TestGoal& goal) {
+    return goal.makes_unknown() && goal.id != TestGoal::Id::any_fault;
+  };
   const auto is_undecided = [](const Property& property) {
     return property.id != "faults" && property.makes_unknown();
   };
-  return std::ranges::none_of(read_goals(verdict.value()), is_other_gap) &&
-         std::ranges::none_of(read_properties(verdict.value()), is_undecided);
+  return std::ranges::none_of(run.goals(), is_other_gap) && std::ranges::none_of(run.properties(), is_undecided);
 }
 
 class Confirmer {

@@ -10,6 +10,7 @@
 #include "adapters/platform/system.hpp"
 #include "adapters/platform/toml_text.hpp"
 #include "history/base/phrases.hpp"
+#include "reports/stored/fields.hpp"
 
 namespace faultline::triage {
 namespace {
@@ -36,17 +37,18 @@ std::string inline_toml(const Value& value) {
 }
 
 toml::table finding_table(const Reproducer& reproducer) {
-  const Finding& finding = reproducer.findings.front();
-  toml::table table{{"class", finding.detector},
-                    {"replays", static_cast<std::int64_t>(reproducer.rate.replays)},
+  toml::table table{{"replays", static_cast<std::int64_t>(reproducer.rate.replays)},
                     {"recurred", static_cast<std::int64_t>(reproducer.rate.recurred)}};
   if (reproducer.rate.pending > 0) table.insert("pending", static_cast<std::int64_t>(reproducer.rate.pending));
   if (const Recurrence& rate = reproducer.rate_on_images; rate.replays > 0) {
     table.insert("image-replays", static_cast<std::int64_t>(rate.replays));
     table.insert("image-recurred", static_cast<std::int64_t>(rate.recurred));
   }
-  if (!finding.cause.empty()) table.insert("cause", finding.cause);
-  if (!finding.signature.empty()) table.insert("signature", finding.signature);
+  Finding finding = reproducer.findings.front();
+  stored_fields::FieldWriter identity;
+  list_identity(identity, finding);
+  const Value fields = identity.object();
+  for (const auto& [name, text] : fields.as_map()) table.insert(name.as_text(), text.as_text());
   toml::array others;
   for (const Finding& other : reproducer.companions) {
     if (!other.cause.empty()) others.push_back(other.cause);
@@ -112,9 +114,8 @@ class FindingFileReader {
     reproducer.rate.pending = count(finding, "pending", most_replays);
     reproducer.rate_on_images.replays = count(finding, "image-replays", most_replays);
     reproducer.rate_on_images.recurred = count(finding, "image-recurred", reproducer.rate_on_images.replays);
-    reproducer.findings.push_back({.detector = text(finding.get("class")),
-                                   .signature = text(finding.get("signature")),
-                                   .cause = text(finding.get("cause"))});
+    const TextFields identity{*this, finding};
+    list_identity(identity, reproducer.findings.emplace_back());
     if (finding_name(reproducer.findings.front()).empty()) complain(finding, "[finding] needs a cause");
     for (const toml::node& cause : list(finding, "tolerates")) reproducer.companions.push_back({.cause = text(&cause)});
     for (const toml::node& step : list(finding, "steps")) reproducer.steps.insert(text(&step));
@@ -126,6 +127,13 @@ class FindingFileReader {
   }
 
  private:
+  struct TextFields {
+    FindingFileReader& reader;
+    const toml::table& table;
+    void operator()(std::string_view key, std::string& field) const { field = reader.text(table.get(key)); }
+    void if_set(std::string_view key, std::string& field) const { (*this)(key, field); }
+  };
+
   void complain(const toml::node& node, const std::string& problem) {
     problems_.push_back(fmt::format("{}:{}: error: {}", file_.string(), node.source().begin.line, problem));
   }

@@ -10,12 +10,13 @@
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/system.hpp"
 #include "adapters/run/results/run_directory.hpp"
+#include "adapters/run/results/stored_run.hpp"
 #include "adapters/run/schedule_file.hpp"
 #include "call_sweep.hpp"
 #include "finding_file.hpp"
 #include "history/base/phrases.hpp"
-#include "history/notes/stored_fields.hpp"
 #include "reports/outcome.hpp"
+#include "reports/stored/fields.hpp"
 
 namespace faultline::triage {
 namespace {
@@ -25,18 +26,13 @@ using Json = nlohmann::ordered_json;
 
 constexpr const char* repeats_file = "repeats.json";
 
-std::string text_or_empty(const fs::path& file) {
-  const auto text = read_file(file);
-  return text ? text.value() : "";
-}
-
-RunOutcome outcome_in(const fs::path& directory) { return read_outcome(text_or_empty(directory / "verdict.json")); }
+RunOutcome outcome_in(const fs::path& directory) { return runner::StoredRun(directory).outcome(); }
 
 // The file counts the recurrences of any finding of the run at its top level, and those of a single one under its name.
 // Its counts include the run itself.
 struct Repeats {
   Repeats(const fs::path& directory, const std::vector<Finding>& sought)
-      : file(Json::parse(text_or_empty(directory / repeats_file), nullptr, false)) {
+      : file(Json::parse(read_file(directory / repeats_file).value_or(""), nullptr, false)) {
     if (!file.is_object()) file = {{"tries", 1}, {"came", 1}};
     if (sought.size() == outcome_in(directory).findings.size()) return;
     key = "of";
@@ -61,7 +57,7 @@ Recurrence stored_rate(const fs::path& directory, const std::vector<Finding>& so
 // A bundle of version 0.1 names its finding only in its README.
 std::string class_in_readme(const fs::path& bundle) {
   constexpr std::string_view label = "    class: ";
-  for (const std::string& line : split(text_or_empty(bundle / "README.md"), '\n')) {
+  for (const std::string& line : split(read_file(bundle / "README.md").value_or(""), '\n')) {
     if (line.starts_with(label)) return line.substr(label.size());
   }
   return {};
@@ -217,16 +213,10 @@ Result<Reproducer> read_reproducer(const fs::path& source, const std::string& na
   if (!reproducer) return reproducer;
   learn_from_directory(reproducer.value(), source);
   // The bundles of a hunt are in its findings/ID, and its state has its other findings.
-  const auto text = read_file(source / "../../hunt.json");
-  const auto hunt = text ? parse_json(text.value()) : text.error();
-  if (!hunt || !hunt.value().get("findings").is_map()) return reproducer;
-  for (const auto& [id, stored] : hunt.value().get("findings").as_map()) {
-    const auto text_of = [&finding = stored](const char* key) { return stored_fields::as_string(finding.get(key)); };
-    reproducer.value().add_companion({.detector = text_of("class"),
-                                      .sentence = text_of("sentence"),
-                                      .signature = text_of("signature"),
-                                      .cause = text_of("cause")});
-  }
+  const auto hunt = parse_json(read_file(source / "../../hunt.json").value_or(""));
+  if (!hunt) return reproducer;
+  for (const auto& [id, stored] : entries_in(hunt.value().get("findings")))
+    reproducer.value().add_companion(stored_fields::read_stored<Finding>(stored));
   return reproducer;
 }
 
@@ -267,14 +257,11 @@ void lead_with_last_episode(Reproducer& reproducer) {
 }
 
 bool is_bundle(const fs::path& directory) {
-  return text_or_empty(directory / "README.md").starts_with("# A finding of Faultline");
+  return read_file(directory / "README.md").value_or("").starts_with("# A finding of Faultline");
 }
 
 std::string original_description(const fs::path& bundle) {
-  const auto text = read_file(bundle / "verdict.json");
-  const auto verdict = text ? parse_json(text.value()) : text.error();
-  const Value path = verdict ? verdict.value().get("versions").get("system") : Value();
-  return path.is_string() ? std::string(path.as_text()) : "";
+  return stored_fields::as_string(runner::StoredRun(bundle).verdict().get("versions").get("system"));
 }
 
 }  // namespace faultline::triage

@@ -7,6 +7,7 @@
 
 #include "adapters/live/leftovers/mounts.hpp"
 #include "adapters/run/record/conclude.hpp"
+#include "adapters/run/results/stored_run.hpp"
 
 namespace faultline::triage {
 namespace {
@@ -79,7 +80,7 @@ void Trials::start_process(const Reproducer& reproducer, ReportOutcome report) {
   const Duration limit = reproducer.run.time_limit() * 4 + std::chrono::minutes(15);
   pool_.start(campaign::own_command({"run", (directory / "run.toml").string()}), directory, limit,
               [directory, report = std::move(report)](const campaign::EndedJob& ended) {
-                report(read_outcome(ended.child.printed()));
+                report(runner::StoredRun::of_text(ended.child.printed()).outcome());
                 (void)live::remove_tree(directory).ok();
               });
 }

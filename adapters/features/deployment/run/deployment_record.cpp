@@ -1,7 +1,6 @@
 #include "deployment_record.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <faultline/text.hpp>
 
@@ -242,7 +241,8 @@ Property other_data_property(const DeploymentConfig& config) {
 
 Property unlimited_outage_property() {
   Property property = usual_property("outage");
-  property.lack = "it has no limit; set --max-outage";
+  property.lack = "it has no limit";
+  property.remedy = {"max-outage"};
   return property;
 }
 

@@ -6,22 +6,17 @@
 #include <functional>
 #include <set>
 
-#include <faultline/formats.hpp>
-#include <faultline/properties.hpp>
-
-#include "adapters/platform/read_file.hpp"
+#include "adapters/run/results/stored_run.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::runner {
 namespace {
 
 // The names of the present members that the verdict lists with the same id.
-std::set<std::string> members_shared_with(const std::string& verdict, const live::ClusterState& cluster) {
-  const auto parsed = parse_json(verdict);
-  if (!parsed) return {};
+std::set<std::string> members_shared_with(const Value& verdict, const live::ClusterState& cluster) {
   std::set<std::string> names;
   for (const live::MemberState& member : cluster.members) {
-    const Value& facts = parsed.value().get("versions").get("node " + member.name);
+    const Value& facts = verdict.get("versions").get("node " + member.name);
     if (facts.is_string() &&
         std::ranges::count(split(facts.as_text(), ','), fmt::format(" member {:x}", member.id)) > 0)
       names.insert(member.name);
@@ -39,17 +34,16 @@ std::optional<std::filesystem::path> earlier_divergence(const std::filesystem::p
   for (fs::directory_iterator at(own_directory.parent_path(), error), end; !error && at != end; at.increment(error))
     newest_first.insert(at->path());
   for (const fs::path& run : newest_first) {
-    const auto verdict = read_file(run / "verdict.json");
-    if (!verdict) continue;
-    const std::set<std::string> shared = members_shared_with(verdict.value(), cluster);
+    const StoredRun stored(run);
+    const std::set<std::string> shared = members_shared_with(stored.verdict(), cluster);
     if (shared.empty()) continue;
     const auto is_present = [&](const std::string& node) { return shared.contains(node); };
-    const std::vector<Finding> findings = read_findings(verdict.value());
+    const std::vector<Finding> findings = stored.outcome().findings;
     for (const Finding& finding : findings) {
       if (finding.signature == "different HashKV" && std::ranges::all_of(finding.nodes, is_present)) return run;
     }
     const auto is_comparison = [](const Property& one) { return one.id == "replicas" && one.count > 0; };
-    const bool has_compared = std::ranges::any_of(read_properties(verdict.value()), is_comparison);
+    const bool has_compared = std::ranges::any_of(stored.properties(), is_comparison);
     if (has_compared && std::ranges::count(findings, "diverged", &Finding::detector) == 0) break;
   }
   return std::nullopt;

@@ -1,7 +1,6 @@
 #include "mark_effects.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <faultline/text.hpp>
 
@@ -99,11 +98,11 @@ EffectEvidence effect_evidence(const DeploymentConfig& deployment, bool allows_n
     if (goal.count == 0 || (are_actions && goal.count < goal.attempts))
       goal.reason = goal.attempts == 0 ? "nothing was marked"
                                        : "no effect was seen: no new term, broken connection or member behind";
-    if (goal.makes_unknown())
-      goal.reason += are_actions ? "; check that it strikes the cluster behind --endpoints"
-                                 : "; if it is meant to have none, add --allow-no-effect";
+    if (goal.makes_unknown() && are_actions) goal.reason += "; check that it strikes the cluster behind --endpoints";
+    if (goal.makes_unknown() && !are_actions) goal.remedy = {"allow-no-effect", "", "if it is meant to have none"};
     if (goal.makes_unknown() && goal.attempts > 0 && !deployment.command.empty())
-      goal.sentence = "There is no finding, but the command may have done nothing: " + goal.reason + ".";
+      goal.sentence =
+          "There is no finding, but the command may have done nothing: " + goal.reason + remedy_text(goal.remedy) + ".";
     return goal;
   };
   EffectEvidence evidence;

@@ -471,7 +471,8 @@ Result<void> Operator::take_turns() {
 
 void Operator::run_actions_or_faults() {
   for (const ClusterAction& action : deployment_of(config_).actions.actions)
-    record_.goals.push_back(required_goal("action " + action.name, 0, "it was not performed"));
+    record_.goals.emplace_back(required_goal("action " + action.name, 0, "it was not performed")).id =
+        TestGoal::Id::fault;
   const auto finished = deployment_of(config_).hosts ? inject_faults() : take_turns();
   if (finished) return;
   const Error& error = finished.error();

@@ -15,7 +15,7 @@
 #include "adapters/features/setup/feature.hpp"
 #include "adapters/options/units.hpp"
 #include "environment.hpp"
-#include "finding_classes.hpp"
+#include "history/finding_classes.hpp"
 #include "history/notes/raft/raft_rules.hpp"
 #include "history/notes/raft/raft_situations.hpp"
 #include "markdown.hpp"
@@ -230,8 +230,12 @@ constexpr Topic topics[] = {
     {"walks", "Steps of a walk", walks_page},
     {"findings", "Finding classes",
      [] {
+       std::vector<ReferenceRow> rows;
+       for (const FindingClass& row : class_rows::all)
+         rows.push_back({finding_class_parts.at(std::to_underlying(row.part)), row.name,
+                         row.meaning.empty() ? row.title : row.meaning});
        return "Reports, `[[known]]`, `expect` and `--finding` use these names. Any finding makes a run invalid.\n" +
-              grouped_tables(finding_classes, "class");
+              grouped_tables(rows, "class");
      }},
     {"exit-codes", "Exit codes", exit_codes_page}};
 

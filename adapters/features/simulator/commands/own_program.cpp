@@ -17,7 +17,7 @@ int replay_simulated(const Request& asked, Console& console) {
   const auto recorded = open_recorded(source);
   if (!recorded) return fail(recorded.error(), console);
   const auto& scenario = recorded.value().scenario;
-  return scenario && asked.in() != "live" ? simulate(scenario->run, *scenario, source, "", console)
+  return scenario && asked.in() != "live" ? simulate(scenario->run, *scenario, source, {}, console)
                                           : needs_live_runs(console);
 }
 

@@ -4,7 +4,6 @@
 
 #include "adapters/cli/judge.hpp"
 #include "adapters/platform/spelling.hpp"
-#include "seeds.hpp"
 
 namespace faultline::cli {
 namespace {
@@ -13,14 +12,14 @@ using sim::SimResult;
 using sim::SimRun;
 
 // The last lines of the run's own report; its pages are written only where they lie already.
-int tell(const SimResult& result, const ScenarioFile& expected, const std::string& source, std::string_view how,
-         Console& console) {
+int tell(const SimResult& result, const ScenarioFile& expected, const std::string& source,
+         const std::vector<std::string>& how, Console& console) {
   if (result.failure) return fail(*result.failure, console);
   const bool same = !expected.hash || *expected.hash == result.hash;
   const std::string signature = result.signature();
   ReportInput input = simulated_input(result);
   input.run->directory = source;
-  input.run->repeat = command_on("replay", source) + std::string(how);
+  input.run->repeat = {"replay", whole_path(source), how};
   if (!same) {
     input.ending = Ending::harness_failure;
     input.failure = fmt::format(
@@ -84,7 +83,7 @@ Result<Recorded> open_recorded(const std::string& argument) {
   return recorded;
 }
 
-int simulate(SimRun run, const ScenarioFile& expected, const std::string& source, std::string_view how,
+int simulate(SimRun run, const ScenarioFile& expected, const std::string& source, const std::vector<std::string>& how,
              Console& console) {
   console.note(fmt::format("seed {}  {}", run.seed, source));
   console.phase("sim");

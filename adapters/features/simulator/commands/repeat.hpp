@@ -15,8 +15,8 @@ struct Recorded {
 
 Result<Recorded> open_recorded(const std::string& argument);
 // Prints its story and result; the exit code. `how`: the options of the command that repeats it.
-int simulate(sim::SimRun run, const ScenarioFile& expected, const std::string& source, std::string_view how,
-             Console& console);
+int simulate(sim::SimRun run, const ScenarioFile& expected, const std::string& source,
+             const std::vector<std::string>& how, Console& console);
 
 // Writes its pages anew. It is run again, for its story.
 int report_simulation(const RunDirectory& directory, Console& console);

@@ -69,7 +69,8 @@ void print_shrunk(const ReportInput& input, const std::string& minimal, Console&
                       how_small(anomaly, input.verdict->operations));
   text += fmt::format("repro:  {} --model {}{}{}\n",
                       command_on("check", input.minimal_path.empty() ? input.source : input.minimal_path),
-                      shell_word(input.verdict->model), input.model_options.empty() ? "" : " ", input.model_options);
+                      shell_word(input.verdict->model), input.model_options.empty() ? "" : " ",
+                      shell_words(input.model_options));
   console.result(text);
 }
 

@@ -10,7 +10,6 @@
 #include "adapters/cli/judge.hpp"
 #include "adapters/options/output_options.hpp"
 #include "adapters/options/units.hpp"
-#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "nemesis/shrink_schedule.hpp"
 #include "sim_commands.hpp"
@@ -168,7 +167,7 @@ class Shrinking {
                           const std::filesystem::path& page) {
     ReportInput input = simulated_input(result);
     input.run->directory = out.parent_path().string();
-    input.run->repeat = command_on("replay", out);
+    input.run->repeat = {"replay", whole_path(out)};
     input.report_path = page.string();
     describe_tool(input);
     return cli::write_page(page, input);

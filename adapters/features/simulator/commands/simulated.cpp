@@ -8,13 +8,12 @@
 
 #include "adapters/cli/judge.hpp"
 #include "adapters/options/units.hpp"
-#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
+#include "adapters/run/results/stored_run.hpp"
 #include "history/notes/stored_fields.hpp"
 #include "nemesis/action.hpp"
 #include "nemesis/effects.hpp"
 #include "reports/outcome.hpp"
-#include "reports/stored/verdict.hpp"
 
 namespace faultline::cli {
 
@@ -129,7 +128,7 @@ ReportInput simulated_input(const SimResult& result) {
   input.story = story_of(result);
   input.space_time = space_time_of(result, steps_of(result));
   input.expected = result.expected;
-  if (result.run.consistency) input.model_options = "--consistency " + *result.run.consistency;
+  if (result.run.consistency) input.model_options = {"--consistency", *result.run.consistency};
   return input;
 }
 
@@ -158,12 +157,11 @@ void write_simulation(const RunDirectory& directory, const SimResult& result, Re
 
 Result<ReportInput> report_from_files(const RunDirectory& directory, SimResult& result, Console& console) {
   using stored_fields::as_string;
-  // Only this file has what the simulator's detectors found. Without it, a failed run could read as a pass.
-  const auto text = read_file(directory.file("verdict.json"));
-  if (!text) return text.error();
-  const Value stored = stored::parse_verdict(text.value());
+  // Only the stored verdict has what the simulator's detectors found. Without it, a failed run could read as a pass.
+  const runner::StoredRun run(directory.path());
+  const Value& stored = run.verdict();
   if (!stored.get("verdict").is_string())
-    return Error::environment(directory.file("verdict.json").string() + " is damaged",
+    return Error::environment(directory.path().string() + ": its verdict is missing or damaged",
                               "use the build that recorded it");
   auto read = read_history_file(directory.file("history.jsonl").string(), {.format = Format::jsonl});
   if (!read) return read.error();
@@ -180,7 +178,7 @@ Result<ReportInput> report_from_files(const RunDirectory& directory, SimResult& 
   std::optional<Certificate> certificate;
   if (stored.get("ending") == Value("harness-failure")) {
     input.ending = Ending::harness_failure;
-    input.failure = stored::outcome_in(stored).harness_error;
+    input.failure = run.outcome().harness_error;
     input.verdict.reset();
   } else if (has_clients) {
     auto judged = judge_simulated(result, console);

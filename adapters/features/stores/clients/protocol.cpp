@@ -9,7 +9,6 @@
 #include <faultline/text.hpp>
 
 #include "adapters/description/pattern.hpp"
-#include "adapters/etcd/codec/text.hpp"
 #include "history/base/base64.hpp"
 #include "history/base/hex.hpp"
 #include "history/base/lower_case.hpp"
@@ -333,7 +332,7 @@ Event completion_of(Event invocation, const Question& question, Answer answer, D
     if (question.f == "read" || question.f == "get" || question.f == "poll") completion.type = EventType::fail;
     if (question.f == "release") completion.type = EventType::info;
     // The system has not refused this `cas`, so the checker must not take it for a comparison.
-    if (answer.is_unsent) answer.error = "not sent: a read found another value";
+    if (answer.is_unsent) answer.error = unsent_cas_error;
     answer.extra.emplace_back("error", answer.error.empty() ? "no reason was given" : answer.error);
   } else if (question.f == "send" || question.f == "poll") {
     complete_log_step(completion, answer);

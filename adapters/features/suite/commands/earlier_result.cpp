@@ -75,10 +75,13 @@ Result<campaign::FailedCases> cases_to_play_again(campaign::SuiteCases cases, co
   return campaign::choose_failed_cases(std::move(cases), results);
 }
 
-Result<void> add_baseline(campaign::Matrix& matrix, std::filesystem::path path) {
+Result<void> add_baseline(campaign::Matrix& matrix, std::filesystem::path path, const fs::path& out) {
   using namespace stored_fields;
   const std::string& system = matrix.targets[matrix.hunt->target].name;
   if (std::error_code ignored; std::filesystem::is_directory(path, ignored)) path /= "suite.json";
+  if (std::error_code ignored; !out.empty() && fs::equivalent(path, out / "suite.json", ignored))
+    return Error::bad_input("--baseline: this suite's result would replace its baseline " + path.string(),
+                            "name another directory with --out");
   const auto result = read_suite_result(path, system);
   if (!result)
     return Error::bad_input("--baseline: " + path.string() + " is no result of a suite of " + system,

@@ -14,7 +14,7 @@ Result<campaign::FailedCases> cases_to_play_again(campaign::SuiteCases cases, co
                                                   const std::string& system);
 
 // Sets the baseline of the matrix, and makes its findings known: they are not the doing of the change under test.
-// `path` is a suite's directory or its suite.json. Bad input: it is no whole result of this system.
-Result<void> add_baseline(campaign::Matrix& matrix, std::filesystem::path path);
+// `path` is a suite's directory or its suite.json. Bad input: it is no whole result of this system, or it is in `out`.
+Result<void> add_baseline(campaign::Matrix& matrix, std::filesystem::path path, const std::filesystem::path& out);
 
 }  // namespace faultline::cli

@@ -10,7 +10,8 @@
 #include "adapters/cli/run/features.hpp"
 #include "adapters/features/campaign/commands/preparation.hpp"
 #include "adapters/features/campaign/commands/print.hpp"
-#include "adapters/features/campaign/commands/tested_commit.hpp"
+#include "adapters/features/campaign/commands/tested_build.hpp"
+#include "adapters/features/campaign/nights.hpp"
 #include "adapters/features/guest/kernel.hpp"
 #include "adapters/features/suite/feature.hpp"
 #include "adapters/features/suite/hunt/hunt_engine.hpp"
@@ -74,7 +75,7 @@ std::vector<std::string> delicate_actions_of(const runner::RunConfig& config) {
   return names;
 }
 
-// Everything that can be wrong with the options or the machine is reported before anything is made. Sets Matrix::tested.
+// Everything that can be wrong with the options or the machine is reported before anything is made. Sets Matrix::build.
 Result<campaign::HuntOffer> offer_of(campaign::Matrix& matrix, const SavedFindings& regressions, Console& console) {
   const campaign::Subject& target = matrix.targets[matrix.hunt->target];
   if (target.simulated) return Error::bad_input("a hunt requires a live target", "use `faultline sim --preset hunt`");
@@ -83,8 +84,7 @@ Result<campaign::HuntOffer> offer_of(campaign::Matrix& matrix, const SavedFindin
   const auto config = asked ? resolve(asked.value(), console) : asked.error();
   if (!config) return config.error();
   const runner::SystemConfig& system = config.value().system;
-  matrix.tested = digest_of_tested({config.value()});
-  matrix.commit = tested_commit(matrix);
+  matrix.build = tested_build(matrix, {config.value()});
   campaign::HuntOffer offer{hunted_workloads(matrix, config.value()), delicate_actions_of(config.value())};
   if (system.description) offer.avoided_groups = system.description->untolerated;
   offer.sampled_values = open_parameters(target.options, system);
@@ -134,13 +134,13 @@ fs::path directory_of(const campaign::Matrix& matrix, const campaign::Shard& sha
   return campaign::new_directory_in(parent, name);
 }
 
-Result<campaign::HuntState> state_in(const fs::path& directory, const campaign::Matrix& matrix,
+Result<campaign::HuntState> state_in(const campaign::CampaignFolder& folder, const campaign::Matrix& matrix,
                                      const campaign::Shard& shard) {
-  auto stored = campaign::read_hunt_state(directory);
+  auto stored = campaign::read_hunt_state(folder.path());
   if (!stored) return stored.error();
   campaign::HuntState state = stored.value().value_or(
       campaign::HuntState{.seed = Rng(matrix.hunt->seed.value_or(random_seed())).fork(shard.index).seed()});
-  state.runs_begun = std::max<std::uint64_t>(state.runs_begun, matrix.runs.size());
+  state.runs_begun = std::max<std::uint64_t>(state.runs_begun, folder.done_count());
   return state;
 }
 
@@ -164,46 +164,33 @@ int hunt(campaign::Matrix matrix, const std::string& toml, const Request& asked,
     return 0;
   }
   const fs::path out = directory_of(matrix, shard.value(), asked);
-  const auto done = campaign::add_recorded_runs(matrix, out);
-  if (!done) return fail(done.error(), console);
   auto folder = campaign::CampaignFolder::open(out, matrix, toml, shard.value(), utc_text());
-  auto state = folder ? state_in(out, matrix, shard.value()) : folder.error();
+  auto state = folder ? state_in(folder.value(), matrix, shard.value()) : folder.error();
   if (!state) return fail(state.error(), console);
   if (auto offered = offer_regressions(regressions.value(), matrix, out, offer.value()); !offered)
     return fail(offered.error(), console);
   console.note(fmt::format("hunt {}  {}{}", matrix.name, out.string(),
                            shard.value().whole() ? "" : "  shard " + shard.value().text()));
-  console.note(matrix.runs.empty()
-                   ? plan
-                   : fmt::format("resuming after {} runs in {:.0f} s", matrix.runs.size(), state.value().seconds));
-  campaign::CampaignPages pages{.out = out,
-                                .history = asked.history.is_given() ? asked.history() : matrix.history,
-                                .shard = shard.value(),
-                                .going_on = true};
-  pages.takes_options_of_run = asked.arguments.empty();
-  matrix.baseline =
-      baseline_of(campaign::campaigns_before(folder.value().header().began, pages.history, matrix.name, nullptr));
+  const std::size_t done = folder.value().done_count();
+  console.note(done == 0 ? plan : fmt::format("resuming after {} runs in {:.0f} s", done, state.value().seconds));
+  campaign::CampaignPages pages{
+      .out = out,
+      .history = asked.history.is_given() ? asked.history() : matrix.history,
+      .circumstances = {.shard = shard.value(), .going_on = true, .takes_options_of_run = asked.arguments.empty()}};
+  matrix.baseline = baseline_of(nights_before(folder.value().header(), pages.history, matrix.name));
   const auto names_tests = [](const KnownFinding& table) { return !table.tests.empty(); };
   offer.value().is_night = !pages.history.empty() || std::ranges::any_of(matrix.known, names_tests);
   const auto own_tests = tests_of_shard(shard.value());
   std::erase_if(offer.value().suite, [&](const campaign::SuiteCase& one) { return !own_tests.contains(one.test); });
   // What cannot be written now is reported when the pages are written for the last time.
   const auto publish = [&] { (void)write_hunt_pages(matrix, state.value(), pages, console).ok(); };
-  const auto end =
-      campaign::HuntEngine(matrix, done.value(), state.value(), offer.value(), folder.value(), console, publish).run();
-  if (end.failure) console.error(end.failure->to_string());
+  const auto end = campaign::HuntEngine(matrix, state.value(), offer.value(), folder.value(), console, publish).run();
   console.phase("report");
-  pages.going_on = false;
-  pages.interrupted = end.interrupted;
-  pages.stopped = end.stopped;
+  pages.circumstances.going_on = false;
+  pages.circumstances.interrupted = end.interrupted;
+  pages.circumstances.stopped = end.stopped;
   const auto report = write_hunt_pages(matrix, state.value(), pages, console);
-  if (!report) return fail(report.error(), console);
-  const int code = campaign::final_exit_code(report.value());
-  if (code == 0 && !end.failure && matrix.runs.size() == done.value().size())
-    return fail(stale_pass_in(folder.value()), console);
-  print_campaign(report.value(), out, console);
-  if (asked.open()) open_in_browser(out / "index.html", console);
-  return end.failure && code != invalid_exit ? end.failure->exit_code() : code;
+  return conclude_campaign(report, out, asked, console, end.failure, folder.value().done_count() == done);
 }
 
 int hunt_command(const Request& asked, Console& console) {

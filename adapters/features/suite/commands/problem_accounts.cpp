@@ -51,12 +51,15 @@ void add_steps(reports::SuiteProblem& failure, const runner::FinishedRun& run) {
 void ProblemAccounts::complete(reports::SuiteProblem& problem, const reports::SuiteReport& report) {
   const CampaignFinding& finding = *std::ranges::find(report.findings, problem.finding, &CampaignFinding::id);
   const fs::path directory = fs::path(report.directory) / problem.directory;
-  if (problem.command.empty()) problem.command = command_on("replay", directory) + finding.system_option + " --confirm";
+  if (problem.command.empty()) {
+    problem.replay = {"replay", problem.directory, {"--confirm"}, finding.repeat.system};
+    problem.command = command_line(program_as_called(), problem.replay, whole_path(report.directory));
+  }
   const std::string key = problem.directory + " " + problem.finding;  // One run may break several rules.
   // A check ends at once after an interrupt.
   if (!runs_.contains(key) && interrupts() == 0) {
-    auto run = reopen_run(directory, problem, finding.cause);
-    const Result<void> saved = run ? save_rate(directory, problem, finding.cause) : run.error();
+    auto run = reopen_run(directory, problem, finding.example.cause);
+    const Result<void> saved = run ? save_rate(directory, problem, finding.example.cause) : run.error();
     if (!saved) console_.error(saved.error().to_string());
     if (run) runs_.emplace(key, std::move(run).value());
   }

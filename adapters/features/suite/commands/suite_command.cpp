@@ -4,9 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "adapters/configure/resolve.hpp"
 #include "adapters/features/campaign/commands/preparation.hpp"
-#include "adapters/features/campaign/commands/tested_commit.hpp"
+#include "adapters/features/campaign/commands/tested_build.hpp"
 #include "adapters/features/suite/feature.hpp"
 #include "adapters/features/suite/hunt/suite_engine.hpp"
 #include "adapters/features/suite/planning/suite_results.hpp"
@@ -62,7 +61,8 @@ Result<campaign::Matrix> matrix_of_suite(const Request& asked) {
                           .hunt = chosen_runs(asked)};
 }
 
-Result<SuiteSubject> subject_of(const campaign::Matrix& matrix, const std::vector<campaign::ChosenVariant>& variants,
+// Sets Matrix::build.
+Result<SuiteSubject> subject_of(campaign::Matrix& matrix, const std::vector<campaign::ChosenVariant>& variants,
                                 Console& console) {
   campaign::RunSpec run = run_without_faults(matrix);
   run.upgrades_later &=
@@ -72,6 +72,7 @@ Result<SuiteSubject> subject_of(const campaign::Matrix& matrix, const std::vecto
   const runner::RunConfig config = checked.value().value_or(runner::RunConfig());
   if (!config.unused_options.empty()) return config.unused_options.front().second;
   if (auto fine = runner::refuse_missing_faults(with_named_faults(matrix, config)); !fine) return fine.error();
+  matrix.build = tested_build(matrix, {config});
   return suite_subject(matrix.targets[run.target].options, settings_of(matrix, run).value(), config,
                        hunted_workloads(matrix, config));
 }
@@ -109,7 +110,7 @@ void note_known_tables(const std::vector<KnownFinding>& tables, campaign::Played
 Result<campaign::PlayedSuite> plan_suite(const Request& asked, campaign::Matrix& matrix, campaign::SuiteCases cases) {
   const campaign::Subject& target = matrix.targets[matrix.hunt->target];
   campaign::PlayedSuite planned{.system = target.name,
-                                .commit = tested_commit(matrix),
+                                .build = matrix.build,
                                 .utc = utc_text(),
                                 .command = command_of_suite(asked, target.options),
                                 .plan = plan_of_shards(asked, target.options),
@@ -120,9 +121,11 @@ Result<campaign::PlayedSuite> plan_suite(const Request& asked, campaign::Matrix&
     return Error::bad_input("--budget must be more than 0s", "try --budget 5m");
   note_known_tables(matrix.known, planned);
   if (asked.baseline.is_given()) {
-    if (auto added = add_baseline(matrix, asked.baseline()); !added) return added.error();
+    if (auto added = add_baseline(matrix, asked.baseline(), asked.out.is_given() ? asked.out() : ""); !added)
+      return added.error();
     planned.baseline = matrix.baseline;
   }
+  planned.known = matrix.known;
   planned.cases = std::move(cases);
   if (asked.failed()) {
     auto chosen = cases_to_play_again(std::move(planned.cases), asked, target.name);
@@ -187,10 +190,7 @@ int play_suite(const Request& asked, campaign::Matrix& matrix, campaign::PlayedS
   if (!out) return fail(out.error(), console);
 
   const Stopwatch watch;
-  campaign::FindingTally tally(matrix, played.utc.substr(0, 10), out.value().string());
   const auto results = [&] {
-    played.findings = tally.findings();
-    played.program = tally.programs()[played.system];
     played.seconds = std::chrono::duration<double>(watch.elapsed()).count();
     return played.report(out.value().string());
   };
@@ -206,10 +206,9 @@ int play_suite(const Request& asked, campaign::Matrix& matrix, campaign::PlayedS
                                              if (!tests.empty()) announce_tests(results(), tests, accounts, console);
                                              if (played.is_retry) announce_retry(results(), told, accounts, console);
                                            }};
-  campaign::SuiteEngine engine(matrix, played.cases, tally, setup, console);
+  campaign::SuiteEngine engine(matrix, played, setup, console);
   const campaign::PoolEnd end = engine.run();
   console.phase("report");
-  played.messages = engine.messages();
   played.is_interrupted = end.interrupted;
   played.has_run_out_of_time = engine.has_run_out_of_time();
   if (end.failure) played.harness_error = runner::in_one_sentence(*end.failure);

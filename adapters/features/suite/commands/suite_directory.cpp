@@ -3,8 +3,7 @@
 #include <fmt/format.h>
 
 #include "adapters/cli/judge.hpp"
-#include "adapters/features/campaign/moved_pages.hpp"
-#include "adapters/features/suite/hunt/hunt_directory.hpp"
+#include "adapters/features/campaign/merging.hpp"
 #include "adapters/platform/outputs.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
@@ -15,11 +14,11 @@ namespace {
 namespace fs = std::filesystem;
 
 Result<campaign::PlayedSuite> read_shards_of_suite(const std::vector<std::string>& directories, const fs::path& out) {
+  std::vector<std::string> all = directories;
+  if (std::error_code ignored; fs::exists(out / shard_file, ignored)) all.push_back(out);
+  if (auto spared = campaign::spare_shards(all, out); !spared) return spared.error();
   std::vector<campaign::PlayedSuite> shards;
   for (const std::string& directory : directories) {
-    if (std::error_code ignored; fs::equivalent(directory, out, ignored))
-      return Error::bad_input(directory + ": the merged result would replace this shard",
-                              "name another directory with --out");
     const fs::path file = fs::path(directory) / shard_file;
     const auto text = read_file(file);
     if (!text)
@@ -55,9 +54,9 @@ Result<fs::path> make_suite_directory(const fs::path& directory) {
 int report_suite(reports::SuiteReport report, ProblemAccounts& accounts, const Request& asked, Console& console) {
   const fs::path out = report.directory;
   std::error_code ignored;
-  report.folder = fs::weakly_canonical(fs::absolute(out, ignored), ignored).string();
+  report.folder = whole_path(out);
+  report.called_as = program_as_called();
   for (reports::SuiteProblem& problem : report.problems) accounts.complete(problem, report);
-  if (const auto linked = campaign::link_reports_to_index(out); !linked) console.error(linked.error().to_string());
   for (const auto& [name, render] :
        {std::pair("index.html", &reports::render_suite_html), std::pair("junit.xml", &reports::render_suite_junit),
         std::pair("summary.md", &reports::render_suite_markdown),
@@ -83,11 +82,6 @@ int merge_suite_directories(const Request& asked, Console& console) {
   for (const fs::path shard : asked.arguments) {
     if (auto copied = campaign::copy_tree(shard / "runs", out.value() / "runs"); !copied)
       return fail(copied.error(), console);
-  }
-  if (auto done = campaign::readdress_reports(out.value()); !done) console.error(done.error().to_string());
-  for (CampaignFinding& finding : whole.value().findings) {
-    finding.repro = command_on("replay", (out.value() / finding.page).parent_path()) + finding.system_option +
-                    " --finding " + shell_word(finding.cause);
   }
   ProblemAccounts accounts(console);
   return report_suite(whole.value().report(out.value().string()), accounts, asked, console);

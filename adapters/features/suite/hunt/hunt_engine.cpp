@@ -20,19 +20,20 @@ constexpr std::size_t most_broken_in_a_row = 5;
 
 }  // namespace
 
-HuntEngine::HuntEngine(Matrix& matrix, const std::vector<Record>& done, HuntState& state, const HuntOffer& offer,
-                       CampaignFolder& folder, Progress& console, std::function<void()> publish)
+HuntEngine::HuntEngine(Matrix& matrix, HuntState& state, const HuntOffer& offer, CampaignFolder& folder,
+                       Progress& console, std::function<void()> publish)
     : matrix_(matrix),
       state_(state),
       folder_(folder),
       console_(console),
       publish_(std::move(publish)),
-      tally_(matrix, folder.header().began.substr(0, 10), folder.path().string()),
+      tally_(matrix, folder.header().began.substr(0, 10)),
       retention_(matrix, tally_, folder.path(), disk_for_a_job),
       planner_(matrix, state, tally_, offer),
       capacity_(offer.most_at_once == 1 ? 1 : matrix.budget.parallel),
       spent_before_(from_seconds(state.seconds)) {
-  for (const Record& record : done) {
+  for (Record record : folder.earlier_records()) {
+    add_planned_run(matrix, record);
     tally_.add(record);
     planner_.start_settings().add_run(record);
   }
@@ -139,22 +140,21 @@ void HuntEngine::add_run(const PlannedRun& planned, EndedRun ended) {
       }
     }
   }
-  if (retention_.keeps(record, adopt_findings(record, directory, landmarks))) {
-    record.measured.directory = directory.lexically_relative(folder_.path()).string();
-  } else if (auto removed = live::remove_tree(all_attempts); !removed) {
-    console_.error(removed.error().to_string());
-  }
+  const bool is_kept = retention_.keeps(record, adopt_findings(record, directory, landmarks));
+  if (is_kept) record.measured.directory = directory.lexically_relative(folder_.path()).string();
   if (auto written = folder_.append(record); !written) {
     matrix_.runs.pop_back();
     return pool_.fail_with(written.error());
   }
+  if (auto removed = is_kept ? Result<void>() : live::remove_tree(all_attempts); !removed)
+    console_.error(removed.error().to_string());
   tally_.add(record);
   planner_.learn(planned, record, landmarks);
 }
 
 void HuntEngine::save() {
   state_.seconds = seconds_of(spent());
-  if (auto written = write_hunt_state(folder_.path(), state_, tally_); !written) pool_.fail_with(written.error());
+  if (auto written = write_hunt_state(folder_.path(), state_); !written) pool_.fail_with(written.error());
 }
 
 // The pages are written when there is news, and every minute.

@@ -6,8 +6,11 @@
 #pragma once
 
 #include "activity.hpp"
+#include "adapters/features/campaign/engine.hpp"
+#include "adapters/features/campaign/folder.hpp"
 #include "adapters/features/campaign/job_capacity.hpp"
 #include "adapters/features/campaign/retention.hpp"
+#include "adapters/features/campaign/run_job.hpp"
 #include "hunt_directory.hpp"
 #include "planner.hpp"
 
@@ -15,9 +18,9 @@ namespace faultline::campaign {
 
 class HuntEngine {
  public:
-  // All references outlive it. `done` has the runs of the matrix. `publish` writes the pages.
-  HuntEngine(Matrix& matrix, const std::vector<Record>& done, HuntState& state, const HuntOffer& offer,
-             CampaignFolder& folder, Progress& console, std::function<void()> publish);
+  // All references outlive it. The matrix gets the directory's runs. `publish` writes the pages.
+  HuntEngine(Matrix& matrix, HuntState& state, const HuntOffer& offer, CampaignFolder& folder, Progress& console,
+             std::function<void()> publish);
 
   PoolEnd run();
 

@@ -3,13 +3,12 @@
 
 #include <fmt/format.h>
 
-#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
+#include "adapters/run/results/stored_run.hpp"
 #include "history/notes/raft/raft_rules.hpp"
 #include "history/notes/stored_fields.hpp"
 #include "hunt_engine.hpp"
 #include "reports/finding_title.hpp"
-#include "reports/outcome.hpp"
 #include "run_facts.hpp"
 
 namespace faultline::campaign {
@@ -35,8 +34,7 @@ bool is_better(const HuntFinding& other, const HuntFinding& current) {
 // Shrinking accepts another cause, since that of one bug may vary. But a run that breaks another rule, or that shows a
 // finding which the hunt lists separately, is no evidence of this one.
 bool shows_other_finding(const fs::path& run, const Finding& wanted, const HuntState& state) {
-  const auto text = read_file(run / "verdict.json");
-  const std::vector<Finding> seen = text ? faultline::read_outcome(text.value()).findings : std::vector<Finding>();
+  const std::vector<Finding> seen = runner::StoredRun(run).outcome().findings;
   const auto is_seen = [&seen](const Finding& finding) {
     return std::ranges::any_of(seen, [&](const Finding& one) { return same_finding(one, finding); });
   };
@@ -208,9 +206,12 @@ void HuntEngine::finish_shrinking(const std::string& id, const std::string& sour
 }
 
 void HuntEngine::recover_runs() {
-  for (const auto& [number, left] : unlisted_runs(matrix_, folder_.path())) {
+  for (const fs::path& directory : subdirectories_of(folder_.path() / "runs")) {
+    const std::optional<RunSpec> named = run_named(matrix_, directory.filename());
+    if (!named || folder_.done(*named)) continue;
+    const RunSpec& left = *named;
     // The stored state may be older than the run, whose number must not be used again.
-    state_.runs_begun = std::max(state_.runs_begun, number);
+    state_.runs_begun = std::max<std::uint64_t>(state_.runs_begun, left.index + 1);
     const auto add = [this, id = left.id](EndedRun ended) {
       RunSpec spec = unplanned_run(matrix_, ended.directory);
       spec.id = id;
@@ -222,11 +223,9 @@ void HuntEngine::recover_runs() {
 }
 
 void HuntEngine::add_side_finding(const fs::path& directory) {
-  const auto text = read_file(directory / "verdict.json");
-  if (!text) return console_.error(text.error().to_string());
   RunSpec spec = unplanned_run(matrix_, directory);
   spec.id = fmt::format("{:05}-{}-{}", state_.runs_begun + 1, spec.options["workload"], spec.seed);
-  Record record = read_outcome(matrix_, spec, 1, text.value());
+  Record record = record_of_verdict(matrix_, spec, 1, runner::StoredRun(directory).verdict());
   const auto is_new = [&](const Finding& finding) {
     return std::ranges::none_of(state_.findings,
                                 [&](const auto& entry) { return same_finding(entry.second.finding, finding); });

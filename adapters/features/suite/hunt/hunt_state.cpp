@@ -7,9 +7,9 @@
 #include "adapters/features/suite/planning/compare/rechecks.hpp"
 #include "adapters/features/suite/planning/stored_cases.hpp"
 #include "adapters/features/suite/planning/suite_results.hpp"
-#include "adapters/platform/spelling.hpp"
 #include "history/notes/stored_fields.hpp"
 #include "reports/campaign/campaign_words.hpp"
+#include "reports/stored/fields.hpp"
 
 namespace faultline::campaign {
 
@@ -81,7 +81,7 @@ void HuntState::merge(const HuntState& shard) {
   }
 }
 
-void HuntState::amend(CampaignReport& report, const std::string& directory) const {
+void HuntState::amend(CampaignReport& report) const {
   HuntSummary& hunt = report.hunt.emplace();
   hunt.cpu_seconds = cpu_seconds;
   hunt.recovery_seconds = std::chrono::duration<double>(recovery_time).count();
@@ -103,23 +103,20 @@ void HuntState::amend(CampaignReport& report, const std::string& directory) cons
     const auto found = findings.find(shown.id);
     if (found == findings.end()) continue;
     const HuntFinding& known = found->second;
-    if (!shown.is_of_nodes && !known.shrunk.empty()) shown.shape = known.shrunk;
-    if (shown.is_of_nodes) shown.shrunk = known.shrunk;
+    if (!shown.example.is_of_nodes() && !known.shrunk.empty()) shown.shape = known.shrunk;
+    if (shown.example.is_of_nodes()) shown.shrunk = known.shrunk;
     if (!known.is_bundled) continue;
-    shown.sentence = known.finding.sentence;
+    shown.example.sentence = known.finding.sentence;
     shown.story = known.steps;
     shown.schedule = known.schedule;
     shown.faults = known.faults;
     shown.page = "findings/" + shown.id + "/report.html";
-    shown.repro = command_on("replay", directory + "/findings/" + shown.id) + shown.system_option + " --confirm";
+    shown.repeat = {"replay", "findings/" + shown.id, {"--confirm"}, shown.repeat.system};
   }
 }
 
 void list_fields(auto& io, HuntFinding& one) {
-  io("class", one.finding.detector);
-  io("cause", one.finding.cause);
-  io("signature", one.finding.signature);
-  io("sentence", one.finding.sentence);
+  list_fields(io, one.finding);
   io("directory", one.directory);
   io("stage", one.stage);
   io("cpu_seconds", one.cpu_seconds);
@@ -151,15 +148,7 @@ void list_fields(auto& io, HuntState& state) {
   io("walks", state.walks);
 }
 
-std::string to_json(const HuntState& state, const FindingTally& tally) {
-  FieldWriter findings;
-  for (const auto& [id, one] : state.findings) {
-    FieldWriter finding;
-    finding.all(one);
-    finding("runs", tally.runs_with(id));
-    finding("known", tally.is_accepted(id));
-    findings(id, finding.object());
-  }
+std::string to_json(const HuntState& state) {
   FieldWriter io;
   io.all(state);
   io("schema", 1);
@@ -167,7 +156,7 @@ std::string to_json(const HuntState& state, const FindingTally& tally) {
   io("coverage", Value::map({{"groups", list_of_strings(state.injected_groups)}}));
   io("suite", cases_to_value(state.suite));
   io("episodes", state.episodes.to_value());
-  io("findings", findings.object());
+  io("findings", state.findings);
   return faultline::to_json(io.object()) + "\n";
 }
 

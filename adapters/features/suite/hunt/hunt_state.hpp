@@ -4,9 +4,9 @@
 
 #include <faultline/finding.hpp>
 
-#include "adapters/features/campaign/ledger/tally.hpp"
 #include "adapters/features/suite/planning/walk_planner.hpp"
 #include "nemesis/suite/episodes/experience.hpp"
+#include "reports/campaign_report.hpp"
 
 namespace faultline::campaign {
 
@@ -42,11 +42,11 @@ struct HuntState {
   WalkTally walks = {};
 
   void merge(const HuntState& shard);
-  // Adds the situations, the suite, and each finding's directory, steps and smallest schedule. `directory` is the hunt's.
-  void amend(CampaignReport& report, const std::string& directory) const;
+  // Adds the situations, the suite, and each finding's directory, steps and smallest schedule.
+  void amend(CampaignReport& report) const;
 };
 
-std::string to_json(const HuntState& state, const FindingTally& tally);
+std::string to_json(const HuntState& state);
 Result<HuntState> hunt_state_from(std::string_view json);
 
 }  // namespace faultline::campaign

@@ -2,10 +2,9 @@
 
 #include <faultline/formats.hpp>
 
-#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/toml_text.hpp"
+#include "adapters/run/results/stored_run.hpp"
 #include "nemesis/fault_timeline.hpp"
-#include "reports/outcome.hpp"
 
 namespace faultline::campaign {
 
@@ -52,11 +51,11 @@ SuiteRun read_suite_run(const std::filesystem::path& directory, const Record& re
   run.violations = rule_violations(read.value().history);
   run.messages = message_summary(read.value().history);
   if (run.violations.empty()) return run;
-  const auto verdict = read_file(directory / "verdict.json");
-  const RunOutcome outcome = verdict ? faultline::read_outcome(verdict.value()) : RunOutcome();
+  const runner::StoredRun stored(directory);
+  const RunOutcome outcome = stored.outcome();
   const auto has_doubt = [](const Property& property) { return !property.doubt.empty(); };
   run.is_sound_but_for_rules = outcome.history_verdict == VerdictKind::valid && outcome.harness_error.empty() &&
-                               std::ranges::none_of(read_properties(verdict.value()), has_doubt);
+                               std::ranges::none_of(stored.properties(), has_doubt);
   return run;
 }
 

@@ -5,11 +5,9 @@
 #include <fmt/format.h>
 
 #include "adapters/live/leftovers/mounts.hpp"
-#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
+#include "adapters/run/results/stored_run.hpp"
 #include "hunt_directory.hpp"
-#include "reports/outcome.hpp"
-#include "reports/suite/suite_report.hpp"
 #include "reports/words.hpp"
 #include "run_facts.hpp"
 
@@ -26,20 +24,20 @@ constexpr double spare_cores_of_suite = 0.2;
 
 // An interrupted run still checks its history. Returns false if it did not get that far, or had broken by itself.
 bool has_passed_so_far(const std::filesystem::path& run) {
-  const auto text = read_file(run / "verdict.json");
-  const RunOutcome outcome = text ? faultline::read_outcome(text.value()) : RunOutcome();
+  const RunOutcome outcome = runner::StoredRun(run).outcome();
   return outcome.harness_error.empty() && outcome.history_verdict == VerdictKind::valid;
 }
 
 }  // namespace
 
-SuiteEngine::SuiteEngine(Matrix& matrix, SuiteCases& cases, FindingTally& tally, Setup setup, Progress& console)
+SuiteEngine::SuiteEngine(Matrix& matrix, PlayedSuite& played, Setup setup, Progress& console)
     : matrix_(matrix),
-      cases_(cases),
-      tally_(tally),
+      played_(played),
+      cases_(played.cases),
+      tally_(matrix, played.utc.substr(0, 10)),
       setup_(std::move(setup)),
       console_(console),
-      planner_(cases, SuitePlanner::Use::suite, matrix.baseline),
+      planner_(played.cases, SuitePlanner::Use::suite, matrix.baseline),
       capacity_(setup_.parallel, spare_cores_of_suite) {}
 
 PoolEnd SuiteEngine::run() {
@@ -118,8 +116,10 @@ void SuiteEngine::finish_run(const RunSpec& spec, const SuiteBatch& batch, Ended
   SuiteRun run = read_suite_run(directory, record, tally_);
   run.was_interrupted = was_interrupted || may_be_cut_short;
   record.regression = learn_suite_run(planner_, batch, run, tally_);
-  if (run.messages) (messages_ ? *messages_ : messages_.emplace()).add(*run.messages);
+  if (run.messages) (played_.messages ? *played_.messages : played_.messages.emplace()).add(*run.messages);
   tally_.add(record);
+  played_.program = tally_.programs()[played_.system];
+  if (!record.findings.empty()) played_.failures.push_back(record);
   console_.log(fmt::format("{}: {} after {:.1f} s, {:.1f} s of CPU, for {} tests from {}{}. {}", spec.id,
                            to_string(record.outcome), record.measured.seconds, record.measured.cpu_seconds,
                            batch.cases.size(), cases_[batch.cases.front()].name(),

@@ -4,6 +4,7 @@
 #include "adapters/features/campaign/job_capacity.hpp"
 #include "adapters/features/campaign/ledger/shard.hpp"
 #include "adapters/features/campaign/run_job.hpp"
+#include "adapters/features/suite/planning/played_suite.hpp"
 #include "adapters/features/suite/planning/suite_planner.hpp"
 #include "adapters/platform/progress.hpp"
 
@@ -22,14 +23,12 @@ class SuiteEngine {
     std::function<void(const std::vector<std::string_view>&)> on_settled;
   };
 
-  // All references outlive it. The matrix gets the runs. REQUIRES: matrix.hunt.
-  SuiteEngine(Matrix& matrix, SuiteCases& cases, FindingTally& tally, Setup setup, Progress& console);
+  // All references outlive it. The matrix gets the runs, and `played` their cases and failures. REQUIRES: matrix.hunt.
+  SuiteEngine(Matrix& matrix, PlayedSuite& played, Setup setup, Progress& console);
 
   PoolEnd run();
   // After run(): whether the budget has left any case out.
   [[nodiscard]] bool has_run_out_of_time() const { return !pool_.has_stopped() && planner_.cases_left() > 0; }
-  // Of all runs that have read messages.
-  [[nodiscard]] const std::optional<MessageSummary>& messages() const { return messages_; }
 
  private:
   // Negative once it has run out; empty if the batch has no budget.
@@ -41,15 +40,15 @@ class SuiteEngine {
   void show_progress();
 
   Matrix& matrix_;
+  PlayedSuite& played_;
   SuiteCases& cases_;
-  FindingTally& tally_;
+  FindingTally tally_;
   const Setup setup_;
   Progress& console_;
   SuitePlanner planner_;
   const std::string began_ = utc_compact();  // It keeps the runs apart from earlier ones in the same directory.
   std::size_t runs_begun_ = 0, broken_in_a_row_ = 0, undecided_kept_ = 0;
   std::set<std::string_view> settled_;  // the names of tests
-  std::optional<MessageSummary> messages_;
   std::set<std::string> broken_rules_;  // The first run of each is kept, even if it has no finding.
   std::vector<std::string> schedules_;  // their files
   JobCapacity capacity_;

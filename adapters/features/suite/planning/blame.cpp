@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broken_rules.hpp"
+#include "history/finding_classes.hpp"
 
 namespace faultline::campaign {
 namespace {
@@ -67,9 +68,9 @@ suite::Harm harm_of(const Finding& finding) {
   if (finding.kind == FailureKind::two_leaders) return two_leaders;
   if (finding.kind == FailureKind::lost_term) return lost_term;
   if (finding.kind == FailureKind::partial_stall || finding.is_lag()) return lag;
-  const std::string& name = finding.detector;
-  if (name == "crashed" || name == "logged" || name == "no-restart" || name == "asserted") return crash;
-  return name == "stalled" || name == "no-failover" || name == "outage" ? stall : wrong_data;
+  const FindingClass* row = find_class(finding.detector);
+  if (row != nullptr && row->family == FindingClass::Family::crash) return crash;
+  return row != nullptr && row->family == FindingClass::Family::stall ? stall : wrong_data;
 }
 
 bool needs_repeat(const SuiteCase& one) {

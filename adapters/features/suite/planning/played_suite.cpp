@@ -5,14 +5,34 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "adapters/features/suite/planning/compare/failed_cases.hpp"
 #include "adapters/features/suite/planning/compare/lost_results.hpp"
 #include "adapters/features/suite/planning/compare/rechecks.hpp"
+#include "history/base/phrases.hpp"
 #include "history/notes/stored_fields.hpp"
 #include "reports/causes/broken_rules.hpp"
 #include "reports/raft_situation_lines.hpp"
+#include "reports/stored/fields.hpp"
 #include "stored_cases.hpp"
+
+namespace faultline {
+
+void list_fields(auto& io, KnownFinding& table) {
+  io("workload", table.scope.workload);
+  io("nemesis", table.scope.nemesis);
+  io("target", table.scope.target);
+  io("causes", table.causes);
+  io("classes", table.classes);
+  io("signature", table.signature);
+  io("says", table.says);
+  io("until", table.until);
+  io("why", table.why);
+  io("tests", table.tests);
+}
+
+}  // namespace faultline
 
 namespace faultline::campaign {
 
@@ -28,7 +48,8 @@ void list_fields(auto& io, Baseline& baseline) {
 void list_fields(auto& io, PlayedSuite& played) {
   io("system", played.system);
   io("program", played.program);
-  io("commit", played.commit);
+  list_fields(io, played.build);
+  io("known", played.known);
   io("utc", played.utc);
   io("command", played.command);
   io("known_option", played.known_option);
@@ -50,32 +71,23 @@ void list_fields(auto& io, PlayedSuite& played) {
 
 namespace {
 
-void list_finding(auto& io, CampaignFinding& finding) {
-  io("id", finding.id);
-  io("class", finding.anomaly);
-  io("cause", finding.cause);
-  io("follows_skew", finding.follows_skew);
-  io("why", finding.why);
-  io("page", finding.page);
-  io("system_option", finding.system_option);
-}
-
-Value suite_finding_value(CampaignFinding finding) {
-  FieldWriter io;
-  list_finding(io, finding);
-  io("harms", reports::harms_value(finding));
-  io("known", finding.state == FindingState::known);
-  return io.object();
-}
-
-CampaignFinding suite_finding_from(const Value& stored, const std::string& system) {
-  CampaignFinding finding;
-  const FieldReader io{stored};
-  list_finding(io, finding);
-  finding.target = system;
-  if (stored.get("known") == Value(true)) finding.state = FindingState::known;
-  for (const Value& harm : items_in(stored.get("harms"))) finding.symptoms.emplace_back().own_cause = as_string(harm);
-  return finding;
+// Versions up to 0.9 stored findings instead of runs and tables. Each becomes a run in a stage of its own, so that its table
+// accepts no other.
+void add_stored_finding(PlayedSuite& played, const Value& stored) {
+  const std::string id = as_string(stored.get("id")), page = as_string(stored.get("page"));
+  const bool is_known = is_true(stored.get("known"));
+  Record run{
+      .run = id + page, .outcome = Outcome::invalid, .findings = {read_stored<Finding>(stored)}, .stored_id = id};
+  run.planned = {0, id + (is_known ? " known" : ""), {}};
+  run.measured.directory = page.substr(0, page.rfind('/'));
+  // It was a word of the shell behind " --system ".
+  run.measured.system = replace_each(replace_each(as_string(stored.get("system_option")), " --system ", ""), "'", "");
+  for (const Value& harm : items_in(stored.get("harms")))
+    run.findings.emplace_back(Finding(run.findings.front())).own_cause = as_string(harm);
+  if (const std::string why = as_string(stored.get("why")); is_known || !why.empty())
+    played.known.push_back(
+        {.scope = {played.system, "", run.planned->stage}, .until = is_known ? "9999-12-31" : "", .why = why});
+  played.failures.push_back(std::move(run));
 }
 
 // The pages of these runs are written anew, so a path must not lead out of the suite's directory.
@@ -84,9 +96,13 @@ bool is_path_of_run(const std::string& path) {
 }
 
 bool has_valid_references(const PlayedSuite& played) {
-  const auto is_valid = [&played](const Incident& incident) {
+  if (!std::ranges::all_of(played.failures,
+                           [](const Record& run) { return run.planned && is_path_of_run(run.measured.directory); }))
+    return false;
+  const std::vector<CampaignFinding> findings = played.findings();
+  const auto is_valid = [&findings](const Incident& incident) {
     return is_path_of_run(incident.directory) &&
-           std::ranges::count(played.findings, incident.finding, &CampaignFinding::id) > 0;
+           std::ranges::count(findings, incident.finding, &CampaignFinding::id) > 0;
   };
   const auto is_guess_or_valid = [&](const Incident& incident) {
     return incident.finding.empty() || is_valid(incident);
@@ -95,32 +111,26 @@ bool has_valid_references(const PlayedSuite& played) {
     return std::ranges::all_of(one.incidents, is_valid) &&
            std::ranges::all_of(one.rule_sightings, is_guess_or_valid, &RuleSighting::incident);
   };
-  return std::ranges::all_of(played.cases, has_valid_incidents) &&
-         std::ranges::all_of(played.findings, is_path_of_run, &CampaignFinding::page);
+  return std::ranges::all_of(played.cases, has_valid_incidents);
 }
 
 // Empty if they belong together.
 std::string difference_between(const PlayedSuite& one, const PlayedSuite& other) {
   if (one.system != other.system) return "tested different systems";
-  if (one.commit != other.commit) return "tested different commits";
   if (one.shard.count != other.shard.count) return "divide the tests differently";
-  if (one.shard.index == other.shard.index) return "are the same";
   if (one.baseline.value_or(Baseline()).utc != other.baseline.value_or(Baseline()).utc)
     return "have different baselines";
+  // The tables decide the ids that the cases refer to. A shard of an earlier version has stored those ids instead.
+  if (!one.build.sources.empty() && !other.build.sources.empty() &&
+      stored_value(one.known) != stored_value(other.known))
+    return "have different known findings";
   return one.plan == other.plan && one.is_retry == other.is_retry ? "" : "have different options";
 }
 
 void add_shard_to(PlayedSuite& whole, const PlayedSuite& shard) {
   merge_cases(whole.cases, shard.cases);
-  for (const CampaignFinding& finding : shard.findings) {
-    const auto is_same = [&](const CampaignFinding& one) { return one.id == finding.id && one.state == finding.state; };
-    if (const auto same = std::ranges::find_if(whole.findings, is_same); same != whole.findings.end()) {
-      std::ranges::copy(finding.symptoms, std::back_inserter(same->symptoms));
-      same->follows_skew = same->follows_skew && finding.follows_skew;
-    } else {
-      whole.findings.push_back(finding);
-    }
-  }
+  whole.failures.append_range(shard.failures);
+  if (shard.build.sources.empty()) whole.known.append_range(shard.known);
   if (shard.messages) (whole.messages ? *whole.messages : whole.messages.emplace()).add(*shard.messages);
   if (whole.program.empty()) whole.program = shard.program;
   whole.utc = std::min(whole.utc, shard.utc);
@@ -132,6 +142,15 @@ void add_shard_to(PlayedSuite& whole, const PlayedSuite& shard) {
 
 }  // namespace
 
+std::vector<CampaignFinding> PlayedSuite::findings() const {
+  const Matrix matrix{.name = system,
+                      .targets = {{.name = system}},
+                      .known = known,
+                      .hunt = Hunt(),
+                      .baseline = baseline.value_or(Baseline())};
+  return result_of(matrix, {{.header = {.began = utc}, .records = failures}}).value().report.findings;
+}
+
 reports::SuiteReport PlayedSuite::report(const std::string& directory) const {
   // With --known and without the baseline, the command that repeats a regression would pass.
   const bool has_regression = std::ranges::any_of(cases, &Recheck::is_confirmed, &SuiteCase::recheck);
@@ -139,11 +158,11 @@ reports::SuiteReport PlayedSuite::report(const std::string& directory) const {
   reports::SuiteReport report = suite_results(shown, has_regression ? command : command + known_option);
   report.system = system;
   report.program = program;
-  report.commit = commit;
+  report.commit = build.commit;
   report.utc = utc;
   report.shard = shard.text();
   report.missing_shards = missing_shards;
-  report.findings = findings;
+  report.findings = findings();
   name_tests_of(report.findings, shown, report);
   report.are_tests_named = are_tests_named;
   if (is_retry) {
@@ -182,14 +201,14 @@ reports::SuiteReport PlayedSuite::report(const std::string& directory) const {
 }
 
 std::string to_json(const PlayedSuite& played) {
-  std::vector<Value> findings;
-  std::ranges::transform(played.findings, std::back_inserter(findings), suite_finding_value);
+  std::vector<Value> failures;
+  for (const Record& run : played.failures) failures.push_back(parse_json(to_line(run, true)).value());
   FieldWriter io;
   io.all(played);
   io("schema", 1);
   io("shard", played.shard.index + 1);
   io("cases", cases_to_value(played.cases, Pictures::kept));
-  io("findings", findings);
+  io("failures", failures);
   io("messages", played.messages ? summary_note(*played.messages).value : Value());
   return faultline::to_json(io.object()) + "\n";
 }
@@ -200,8 +219,11 @@ Result<PlayedSuite> played_suite_from(std::string_view json) {
   auto played = read_stored<PlayedSuite>(stored);
   played.shard.index = as_count(stored.get("shard")) - 1;
   played.cases = cases_from_value(stored.get("cases"));
-  for (const Value& finding : items_in(stored.get("findings")))
-    played.findings.push_back(suite_finding_from(finding, played.system));
+  for (const Value& finding : items_in(stored.get("findings"))) add_stored_finding(played, finding);
+  for (const Value& run : items_in(stored.get("failures"))) {
+    const auto record = record_from(faultline::to_json(run));
+    played.failures.push_back(record ? record.value() : Record());
+  }
   if (stored.get("messages").is_map()) played.messages = stored_summary(stored.get("messages"));
   const bool has_all_cases =
       stored.get("cases").is_list() && played.cases.size() == items_in(stored.get("cases")).size();
@@ -212,17 +234,28 @@ Result<PlayedSuite> played_suite_from(std::string_view json) {
 }
 
 Result<PlayedSuite> merge_suites(std::vector<PlayedSuite> shards) {
-  std::ranges::stable_sort(shards, {}, [](const PlayedSuite& one) { return one.shard.index; });
-  PlayedSuite whole = shards.front();
-  for (std::size_t next = 1; next < shards.size(); ++next) {
-    const PlayedSuite &one = shards[next - 1], &other = shards[next];
-    if (const std::string difference = difference_between(one, other); !difference.empty())
-      return Error::bad_input(fmt::format("the shards {}/{} and {}/{} {}", one.shard.index + 1, one.shard.count,
+  // A shard that is given twice counts once.
+  std::map<std::pair<std::size_t, std::string>, PlayedSuite> distinct;
+  std::vector<Attempts> builds;
+  std::set<std::size_t> numbers;
+  for (PlayedSuite& shard : shards) {
+    builds.push_back({"shard " + shard.shard.text(), {.build = shard.build}});
+    numbers.insert(shard.shard.index);
+    const std::pair key(shard.shard.index, to_json(shard));
+    distinct.emplace(key, std::move(shard));
+  }
+  const auto header = merged_header(builds);
+  if (!header) return header.error();
+  PlayedSuite whole = distinct.begin()->second;
+  for (const PlayedSuite& other : distinct | std::views::values | std::views::drop(1)) {
+    if (const std::string difference = difference_between(whole, other); !difference.empty())
+      return Error::bad_input(fmt::format("the shards {}/{} and {}/{} {}", whole.shard.index + 1, whole.shard.count,
                                           other.shard.index + 1, other.shard.count, difference),
-                              "merge only the shards of one suite, each once");
+                              "merge only the shards of one suite");
     add_shard_to(whole, other);
   }
-  whole.missing_shards = whole.shard.count - shards.size();
+  whole.build = header.value().build;
+  whole.missing_shards = whole.shard.count - numbers.size();
   whole.shard = {};
   return whole;
 }

@@ -2,13 +2,15 @@
 // from the cases of all shards which problem explains which. Pure.
 #pragma once
 
-#include "adapters/features/campaign/ledger/shard.hpp"
+#include "adapters/features/campaign/ledger/result.hpp"
 #include "suite_results.hpp"
 
 namespace faultline::campaign {
 
 struct PlayedSuite {
-  std::string system = {}, commit = {}, utc = {};
+  std::string system = {};
+  Build build = {};
+  std::string utc = {};
   std::string command = {};       // the user's, without the options that choose tests or the output
   std::string known_option = {};  // " --known FILE", or empty
   std::string plan = {};          // the options that all shards must share
@@ -23,7 +25,8 @@ struct PlayedSuite {
   std::vector<std::string> warnings = {};
 
   SuiteCases cases = {};
-  std::vector<CampaignFinding> findings = {};
+  std::vector<KnownFinding> known = {};  // with those of the baseline
+  std::vector<Record> failures = {};     // the runs with a finding
   std::optional<MessageSummary> messages = {};
   double seconds = 0;
   bool is_interrupted = false, has_run_out_of_time = false;
@@ -31,13 +34,15 @@ struct PlayedSuite {
   std::size_t missing_shards = 0;
   std::string program = {};  // with its release; empty until a run has finished
 
+  // Those that result_of() gives for its failures.
+  [[nodiscard]] std::vector<CampaignFinding> findings() const;
   [[nodiscard]] reports::SuiteReport report(const std::string& directory) const;
 };
 
 std::string to_json(const PlayedSuite& played);
 // Bad input: it is not the file of a shard.
 Result<PlayedSuite> played_suite_from(std::string_view json);
-// Bad input: they are not different shards of one suite. REQUIRES: there is at least one.
+// Bad input: they are not shards of one suite and build. REQUIRES: there is at least one.
 Result<PlayedSuite> merge_suites(std::vector<PlayedSuite> shards);
 
 }  // namespace faultline::campaign

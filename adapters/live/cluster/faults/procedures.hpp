@@ -139,7 +139,7 @@ class ForceNewClusterHandler final : public FaultHandler {
     if (auto current = ask(procedures().catch_up, at); !current) return current;
     if (auto stopped = cluster_.stop_daemon(at, std::chrono::seconds(15)); !stopped) return stopped;
     const std::string end = node(at).daemon->end();
-    if (end.starts_with(end_by_signal(SIGTERM)) || end == "exited with status 0") return {};
+    if (end.starts_with(end_by_signal(SIGTERM)) || end == end_with_status(0)) return {};
     if (auto started = cluster_.start_those_down({at}); !started) return started.error();
     return Error::environment("did not stop cleanly: " + end);
   }

@@ -10,11 +10,8 @@
 #pragma once
 
 #include <filesystem>
-#include <functional>
-#include <map>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include <faultline/live/leftovers.hpp>
 #include <faultline/live/machines.hpp>
@@ -22,8 +19,10 @@
 
 namespace faultline::live {
 
-// The start of a daemon's end() after a fatal signal. Agents send end() as text, so its writer and its readers share this.
+// The start of a daemon's end() after a fatal signal, and all of it after an exit. Agents send end() as text, so its
+// writers and its readers share these.
 inline std::string end_by_signal(int number) { return "killed by signal " + std::to_string(number) + " "; }
+inline std::string end_with_status(int status) { return "exited with status " + std::to_string(status); }
 
 // The last lines of a file, at most `lines` and 4 KiB, control characters made harmless.
 std::string tail_of(const std::filesystem::path& file, std::size_t lines);

@@ -61,15 +61,18 @@ struct Symptom {
   bool follows_restart = false, follows_stall = false, follows_fault = false;
 };
 
+struct MatchedBug {
+  std::string_view name, fixed_in, affects;  // Without a name, no bug matches.
+};
+
 struct TargetRow {
   TargetFacts facts;
   std::unique_ptr<Target> (*start)(TargetOptions options) = nullptr;  // null: its feature makes the target
   // Checks what the system's replies promise beyond the workload's model, on the read path `reads`. Null: nothing.
   std::vector<SystemEvent> (*check_replies)(const History& history, std::string_view reads) = nullptr;
   std::span<const LogCounter> counters = {};
-  // Returns the sentence of the finding, which names the known bug that it matches, if there is one. `versions` is the
-  // target's entry under its own name in Target::describe().
-  std::string (*with_known_bug)(const Symptom& symptom, std::string_view versions) = nullptr;
+  // `versions` is the target's entry under its own name in Target::describe().
+  MatchedBug (*match_known_bug)(const Symptom& symptom, std::string_view versions) = nullptr;
   // What a skew of the wall clock cannot reach in it, as in "times neither Raft nor leases". Empty if that is not known.
   std::string_view wall_clock_note = {};
 };

@@ -72,7 +72,7 @@ TEST_F(SiteTest, ListsRunsNewestFirstWithWhatTheirVerdictsSay) {
 
 TEST_F(SiteTest, ListsANightWithItsOwnVerdictAndItsRunsAtAnyDepth) {
   CampaignReport night{.name = "a <night> & its 'name'", .cells = {{.runs = 1, .violated = 1}}};
-  night.findings = {{.id = "260ba686", .anomaly = "stale-read"}};
+  night.findings = {{.id = "260ba686", .example = {.detector = "stale-read"}}};
   write(root / "nightly/1/index.html", reports::render_campaign_page(night, {}));
   write(root / "nightly/1/notes.html", "<!DOCTYPE html>\n<script>alert(1)</script>");
   write(root / "nightly/1/runs/00001/1/register/20261121T120000Z/verdict.json", R"({"verdict":"invalid"})");

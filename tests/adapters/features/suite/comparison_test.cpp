@@ -67,8 +67,9 @@ SuiteRun run_of(const SuiteBatch& batch, const Fails& fails, Matrix& matrix) {
 PlayedSuite play_against(const Baseline& baseline, const std::string& tables, const Fails& fails,
                          const Shard& shard = {}) {
   Matrix matrix = hunt_with(tables);
-  FindingTally tally(matrix, "2027-01-01", ".");
+  FindingTally tally(matrix, "2027-01-01");
   PlayedSuite played{.system = "raft",
+                     .utc = "2027-01-01 02:00:00 UTC",
                      .shard = shard,
                      .baseline = baseline,
                      .cases = enumerate_cases(choose_variants({}).value(), {})};
@@ -83,9 +84,10 @@ PlayedSuite play_against(const Baseline& baseline, const std::string& tables, co
     run.sightings = tally.identify(run.record);
     run.record.regression = learn_suite_run(planner, batches[ended], run, tally);
     tally.add(record_from(to_line(run.record, true)).value());
+    if (!run.record.findings.empty()) played.failures.push_back(run.record);
   }
   EXPECT_EQ(planner.cases_left(), 0U);
-  played.findings = tally.findings();
+  played.known = matrix.known;
   return played;
 }
 
@@ -303,15 +305,15 @@ TEST(Comparison, ATableForAHarmDoesNotAcceptARuleThatTheBaselineKept) {
   const Record record =
       record_in(matrix, {{.detector = "broken-rule", .sentence = "", .cause = "rule"},
                          {.detector = "diverged", .sentence = "", .cause = "rule", .own_cause = "digests"}});
-  const FindingTally tally(matrix, "2027-01-01", ".");
-  EXPECT_TRUE(tally.is_known(record));
+  const FindingTally tally(matrix, "2027-01-01");
+  EXPECT_TRUE(tally.is_accounted_for(record));
   matrix.baseline.marks["figure-8"] = {};
-  EXPECT_FALSE(tally.is_known(record));
+  EXPECT_FALSE(tally.is_accounted_for(record));
 }
 
 TEST(Comparison, EachClassOfACauseBreaksItsProperty) {
   Matrix matrix = hunt_with("");
-  FindingTally tally(matrix, "2027-01-01", ".");
+  FindingTally tally(matrix, "2027-01-01");
   tally.add(record_in(matrix, {{.detector = "stale-read", .sentence = "", .cause = "digests"},
                                {.detector = "diverged", .sentence = "", .signature = "digests", .cause = "digests"}}));
   CampaignReport report;
@@ -340,9 +342,18 @@ TEST(SuiteShards, TheMergedResultIsThatOfTheWholeSuite) {
       std::ranges::equal(merged.tests, whole.tests, {}, &reports::SuiteTest::state, &reports::SuiteTest::state));
   EXPECT_EQ(merged.problems_text(), whole.problems_text());
   EXPECT_EQ(render_suite_junit(merged).find(R"(name="figure-8" time="0.0")"), std::string::npos);
-  EXPECT_FALSE(merge_suites({shards[0], shards[0]}).ok());
-  shards[1].commit = "another";
+  EXPECT_EQ(to_json(merge_suites({shards[1], shards[0], shards[2], shards[0]}).value()),
+            to_json(merge_suites(shards).value()));
+  shards[0].build.commit = "one";
+  shards[1].build.commit = "another";
   EXPECT_FALSE(merge_suites(shards).ok());
+}
+
+TEST(SuiteShards, APassingRetryOfAShardDoesNotUndoItsFailure) {
+  const PlayedSuite red = play_against({}, "", failing_in({"figure-8"})), green = play_against({}, "", failing_in({}));
+  EXPECT_EQ(merge_suites({green}).value().report(".").exit_code(), 0);
+  EXPECT_EQ(merge_suites({red, green}).value().report(".").exit_code(), 1);
+  EXPECT_EQ(merge_suites({green, red}).value().report(".").exit_code(), 1);
 }
 
 TEST(SuiteShards, AMissingShardIsNoPass) {

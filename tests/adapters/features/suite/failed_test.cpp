@@ -37,7 +37,13 @@ struct AuthorsLoop {
   int store(PlayedSuite played) {
     played.command = "faultline suite";
     played.cases = last.cases;
-    played.findings = last.report.findings;
+    for (const CampaignFinding& finding : last.report.findings) {
+      played.failures.push_back({.run = finding.id,
+                                 .outcome = Outcome::invalid,
+                                 .findings = {finding.example},
+                                 .planned = Planned(),
+                                 .stored_id = finding.id});
+    }
     last.report = played.report(".");
     results.insert(results.begin(), parse_json(render_suite_json(last.report)).value());
     return last.report.exit_code();

@@ -153,7 +153,7 @@ struct FakeSuite {
     report.are_tests_named = !names.empty();
     for (const reports::SuiteProblem& problem : report.problems) {
       const FindingState state = problem.is_known ? FindingState::known : FindingState::fresh;
-      report.findings.push_back({.id = problem.finding, .anomaly = detector, .state = state});
+      report.findings.push_back({.id = problem.finding, .example = {.detector = detector}, .state = state});
     }
     return report.exit_code();
   }

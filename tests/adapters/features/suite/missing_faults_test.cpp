@@ -1,6 +1,5 @@
 // The suite and the nights on a machine that cannot inject some faults.
 #include "adapters/features/campaign/ledger/earlier.hpp"
-#include "adapters/features/campaign/ledger/lost_faults.hpp"
 #include "adapters/features/suite/planning/played_suite.hpp"
 #include "fake_suite.hpp"
 

@@ -200,7 +200,7 @@ TEST(Nights, TheWorkloadThatRanLongestAgoComesFirst) {
     }
     matrix.baseline = baseline_of(history);
     HuntState state;
-    const FindingTally tally(matrix, "2027-01-01", ".");
+    const FindingTally tally(matrix, "2027-01-01");
     HuntPlanner planner(matrix, state, tally, {.workloads = {"kv-append", "register", "set"}, .is_night = true});
     return planner.next(std::chrono::minutes(3)).spec.options.at("workload");
   };
@@ -212,12 +212,14 @@ TEST(Nights, TheWorkloadThatRanLongestAgoComesFirst) {
 
 // Of a finding tonight. Each earlier night has had it (x), has been clean (.), or has run nothing (-).
 std::string state_after(std::string_view nights) {
-  const CampaignFinding finding{.id = "ab1e", .target = "kv", .workload = "register", .anomaly = "stale-read"};
+  const Conditions cell{"kv", "register", "suite", std::set<std::string>{"kill"}, 4};
+  const CampaignFinding finding{
+      .id = "ab1e", .target = "kv", .workload = "register", .example = {.detector = "stale-read"}, .needs = {cell}};
   std::vector<PastCampaign> history;
   for (const char night : nights) {
     CampaignReport report = sound_night(history.size());
     if (night == 'x') report.findings = {finding};
-    if (night == '-') report.cells.clear();
+    if (night != '-') report.conditions = {cell};
     history.push_back(past_from(to_json(past_of(report))).value());
   }
   CampaignReport tonight = sound_night(history.size());

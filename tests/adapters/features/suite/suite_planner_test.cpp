@@ -150,7 +150,8 @@ const SuiteOffer with_parameters{
 TEST(Suite, AFindingThatFailedNoTestComesWithItsCommand) {
   FakeSuite fake{with_parameters};
   fake.play(correct);
-  fake.report.findings.emplace_back().repro = "faultline replay runs/7";
+  fake.report.findings.emplace_back().repeat = {"replay", "7"};
+  fake.report.folder = "runs";
   EXPECT_TRUE(fake.prints("faultline replay runs/7"));
 }
 
@@ -657,7 +658,7 @@ TEST(SuiteReasons, ATestDoesNotWaitForTheFindingThatItShowedItself) {
 }
 
 TEST(SuiteTotals, ANewFindingThatNoTestShowsFailsInJUnitToo) {
-  const reports::SuiteReport report{.findings = {{.id = "ab1e", .anomaly = "crashed"}}};
+  const reports::SuiteReport report{.findings = {{.id = "ab1e", .example = {.detector = "crashed"}}}};
   EXPECT_EQ(report.headline(), "✗ 1 finding");
   EXPECT_EQ(occurrences(render_suite_junit(report), "<failure"), 1U);
 }

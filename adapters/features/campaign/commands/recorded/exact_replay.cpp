@@ -1,21 +1,17 @@
 #include "exact_replay.hpp"
 
-#include <faultline/formats.hpp>
-
 #include <fmt/format.h>
 
 #include "adapters/features/guest/guest.hpp"
 #include "adapters/features/guest/kernel.hpp"
 #include "adapters/options/units.hpp"
-#include "adapters/platform/read_file.hpp"
+#include "adapters/run/results/stored_run.hpp"
 
 namespace faultline::cli {
 namespace {
 
 Value recorded_versions(const std::filesystem::path& recorded) {
-  const auto text = read_file(recorded / "verdict.json");
-  const auto verdict = text ? parse_json(text.value()) : text.error();
-  const Value versions = verdict ? verdict.value().get("versions") : Value();
+  const Value versions = runner::StoredRun(recorded).verdict().get("versions");
   return versions.is_map() ? versions : Value::map({});
 }
 

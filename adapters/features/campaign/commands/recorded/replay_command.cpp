@@ -15,7 +15,6 @@
 #include "adapters/features/campaign/feature.hpp"
 #include "adapters/features/campaign/triage/replay.hpp"
 #include "adapters/features/simulator/commands/repeat.hpp"
-#include "adapters/features/simulator/commands/seeds.hpp"
 #include "adapters/features/simulator/commands/simulated.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/spelling.hpp"
@@ -106,7 +105,7 @@ Result<Request> live_settings(const SimRun& run) {
 // The tries are counted in the reproducer's rate.
 int replay_live(Reproducer& reproducer, const Request& asked, Console& console) {
   triage::Replay replay(reproducer, asked.tries.is_given() ? asked.tries() : 1);
-  std::string failed_try;  // the verdict.json of the last try that had only other findings
+  std::string failed_try;  // the verdict of the last try that had only other findings
   const auto judge = [&](const triage::ReportOutcome& report, const ReportInput& input) -> std::optional<std::string> {
     if (input.ending != Ending::judged) return "";
     const RunOutcome found = outcome_of(input);
@@ -183,7 +182,7 @@ int replay_command(const Request& request, Console& console) {
   Recorded& recorded = opened.value();
   const std::string world = request.in().empty() ? (recorded.scenario ? "sim" : "live") : request.in();
   if (recorded.scenario && world == "sim")
-    return simulate(recorded.scenario->run, *recorded.scenario, source, "", console);
+    return simulate(recorded.scenario->run, *recorded.scenario, source, {}, console);
   if (recorded.scenario) {
     auto drawn = cli::drawn(recorded.scenario->run);
     if (!drawn) return fail(drawn.error(), console);
@@ -207,7 +206,7 @@ int replay_command(const Request& request, Console& console) {
     return sim::supports(target_of(run.value()), run.value(), fault);
   });
   if (!exist) return fail(exist.error(), console);
-  return simulate(std::move(run).value(), {}, source, " --in sim", console);
+  return simulate(std::move(run).value(), {}, source, {"--in", "sim"}, console);
 }
 
 }  // namespace faultline::cli

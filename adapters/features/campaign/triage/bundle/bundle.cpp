@@ -92,10 +92,9 @@ Result<runner::FinishedRun> write_pages_about(Finding wanted, const Reproducer& 
   const auto directory = runner::RunDirectory::open(copy);
   const auto options = directory ? read_stored_request(copy / "run.toml") : directory.error();
   if (!options) return options.error();
-  std::string repeat = command_on("replay", out);
-  if (options.value().system.is_given())
-    repeat += " --system " + shell_word(path_from_here(original_description(copy)));
-  if (!options.value().deterministic()) repeat += " --confirm";
+  Command repeat{"replay", whole_path(out)};
+  if (options.value().system.is_given()) repeat.system = path_from_here(original_description(copy));
+  if (!options.value().deterministic()) repeat.options = {"--confirm"};
   runner::RunConfig config = cli::recorded_config(options.value());
   if (options.value().system.is_given())
     config.check.shown_model_program = model::located(options.value().model_program(), out / "system");
@@ -178,9 +177,17 @@ Result<Bundle> write_account(const Reproducer& source, const Bundler& bundler, c
 
 // A bundle is where users add their notes. Some names belong to a bundle although not each one has them.
 void keep_added_files(const fs::path& old, const fs::path& out) {
-  std::vector<std::string_view> optional{
-      "minimal.jsonl",      "certificate.json",          "clock.json", "console.log", "system", "nodes", "clients",
-      systems::record_file, runner::given_schedule_file, finding_file};
+  std::vector<std::string_view> optional{"minimal.jsonl",
+                                         "certificate.json",
+                                         "clock.json",
+                                         "progress.json",
+                                         "console.log",
+                                         "system",
+                                         "nodes",
+                                         "clients",
+                                         systems::record_file,
+                                         runner::given_schedule_file,
+                                         finding_file};
   optional.insert(optional.end(), std::begin(live::message_files), std::end(live::message_files));
   std::error_code error, ignored;
   std::vector<fs::path> names;

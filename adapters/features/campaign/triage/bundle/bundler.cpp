@@ -13,6 +13,7 @@
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
 #include "adapters/run/model_program/command.hpp"
+#include "adapters/run/results/stored_run.hpp"
 #include "adapters/run/run_config.hpp"
 #include "history/notes/raft/rule_notes.hpp"
 #include "history/notes/stored_fields.hpp"
@@ -127,8 +128,8 @@ Result<void> Bundler::copy() {
   if (auto found = find_secrets(system ? &system.value() : nullptr); !found) return found;
   if (auto copied = system && recorded_.system.is_given() ? copy_system(system.value()) : Result<void>(); !copied)
     return copied;
-  for (const char* name : {"history.jsonl", "clock.json", "console.log", "verdict.json", "schedule.json",
-                           runner::given_schedule_file, systems::record_file}) {
+  for (const char* name : {"history.jsonl", "clock.json", "progress.json", "console.log", runner::verdict_file,
+                           "schedule.json", runner::given_schedule_file, systems::record_file}) {
     if (auto copied = copy_file(run_ / name, name); !copied) return copied;
   }
   for (const char* name : live::message_files) {
