@@ -97,15 +97,6 @@ struct CampaignCanary {
   std::string otherwise;  // what its runs failed with instead, or why they did not run
 };
 
-// A known behaviour that a campaign reproduces, beside a control that must pass.
-struct CampaignBehaviour {
-  std::string system;  // with its version
-  std::string what, status, source, command;
-  std::size_t runs = 0, found = 0, controls = 0, valid_controls = 0;
-};
-// A Markdown table.
-std::string render_behaviours(const std::vector<CampaignBehaviour>& behaviours);
-
 // A finding that tonight lacks, and that the last night which tested it had.
 struct CampaignGone {
   Finding example;

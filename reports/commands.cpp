@@ -4,10 +4,9 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <optional>
+#include <filesystem>
+#include <utility>
 
-#include "history/base/phrases.hpp"
 #include "properties/deployment_words.hpp"
 #include "properties/program_properties.hpp"
 #include "reports/outcome.hpp"
@@ -35,35 +34,23 @@ std::string command_line(std::string_view program, const Command& command, std::
 namespace reports {
 namespace {
 
+namespace fs = std::filesystem;
+
 struct NotedCommand {
   Command command;
   std::string note;
 };
-
-// The components of an absolute path, without "." and "..".
-std::vector<std::string> path_components(const std::string& path) {
-  std::vector<std::string> components;
-  for (std::string& component : split(path, '/')) {
-    if (component == ".." && !components.empty()) components.pop_back();
-    if (!component.empty() && component != "." && component != "..") components.push_back(std::move(component));
-  }
-  return components;
-}
 
 std::string absolute_path(const ReportInput& input, const std::string& path) {
   if (input.folder.empty() || path.starts_with('/')) return path;
   return input.folder + "/" + (path.starts_with("./") ? path.substr(2) : path);
 }
 
-std::optional<std::string> path_below(const std::vector<std::string>& directory, const std::string& path) {
-  const std::vector<std::string> components = path_components(path);
-  const auto [in_directory, rest] = std::ranges::mismatch(directory, components);
-  if (!path.starts_with('/') || in_directory != directory.end()) return std::nullopt;
-  std::string relative;
-  for (auto component = rest; component != components.end(); ++component)
-    relative += (relative.empty() ? "" : "/") + *component;
-  if (relative.empty()) return ".";
-  return relative.starts_with('-') ? "./" + relative : relative;
+// Any other word stays as it is.
+std::string relative_if_below(const fs::path& directory, const std::string& word) {
+  const fs::path relative = fs::path(word).lexically_normal().lexically_relative(directory);
+  if (!word.starts_with('/') || relative.empty() || *relative.begin() == "..") return word;
+  return (relative.native().starts_with('-') ? "./" : "") + relative.string();
 }
 
 std::vector<NotedCommand> commands_of(const ReportInput& input) {
@@ -100,11 +87,11 @@ std::vector<NotedCommand> commands_of(const ReportInput& input) {
   return list;
 }
 
-NotedCommand in_directory(NotedCommand noted, const std::vector<std::string>& directory) {
+NotedCommand in_directory(NotedCommand noted, const fs::path& directory) {
   Command& command = noted.command;
   // The path of a run's configuration has its links resolved, while that of the page may not.
-  command.path = command.verb == "run" ? "run.toml" : path_below(directory, command.path).value_or(command.path);
-  for (std::string& word : command.options) word = path_below(directory, word).value_or(word);
+  command.path = command.verb == "run" ? "run.toml" : relative_if_below(directory, command.path);
+  for (std::string& word : command.options) word = relative_if_below(directory, word);
   // A bundle has a copy of the system, whereas the user's description is at a path that the page cannot know.
   if (command.path == "." && !std::exchange(command.system, {}).empty())
     noted.note = "to test a fix, add --system with your description";
@@ -129,9 +116,7 @@ Commands commands_from_anywhere(const ReportInput& input) {
 Commands commands_from_page(const ReportInput& input) {
   Commands page = commands_from_anywhere(input);
   if (input.folder.empty() || report_file(input).empty() || is_of_library(input)) return page;
-  std::vector<std::string> directory = path_components(absolute_path(input, report_file(input)));
-  if (directory.empty()) return page;
-  directory.pop_back();
+  const fs::path directory = fs::path(absolute_path(input, report_file(input))).lexically_normal().parent_path();
   const std::vector<NotedCommand> commands = commands_of(input);
   // A deployment's own command may name files relative to the directory in which its run began.
   for (std::size_t n = is_deployment(input) ? 1 : 0; n < commands.size(); ++n) {
@@ -144,7 +129,7 @@ Commands commands_from_page(const ReportInput& input) {
     page.directory = "It acts on the cluster again. Run it in the directory where this run began.";
   } else if (input.program.contains('/')) {
     // It may not be in the PATH.
-    const std::string path = "/" + join(path_components(absolute_path(input, input.program)), "/");
+    const std::string path = fs::path(absolute_path(input, input.program)).lexically_normal();
     page.directory += " The program was " + outside(path, 1000) + ".";
   }
   return page;

@@ -28,6 +28,7 @@ Instant evident_at(const Finding& finding);
 // The run in which a finding appeared.
 struct FindingScope {
   std::string target, workload, nemesis;
+  bool operator==(const FindingScope&) const = default;
 };
 
 // One [[known]] table. Every condition that is not empty must hold.
@@ -44,6 +45,7 @@ struct KnownFinding {
   [[nodiscard]] bool describes(const Finding& finding) const;
   // Its causes, or else its classes, with commas between them.
   [[nodiscard]] std::string names() const;
+  bool operator==(const KnownFinding&) const = default;
 };
 
 struct KnownMatch {

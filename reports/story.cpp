@@ -1,11 +1,9 @@
 #include "story.hpp"
 
-#include <faultline/text.hpp>
-
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <iterator>
+#include <array>
 
 #include "checker/consistency.hpp"
 #include "checker/verdict_worth.hpp"
@@ -203,13 +201,7 @@ Tone tone(const ReportInput& input) {
 }
 
 std::string_view tone_class(Tone tone) {
-  switch (tone) {
-    case Tone::good: return "good";
-    case Tone::bad: return "bad";
-    case Tone::unknown: return "unknown";
-    case Tone::broken: return "broken";
-  }
-  FL_ASSERT(false && "unknown tone");
+  return std::array{"good", "bad", "unknown", "broken"}.at(std::to_underlying(tone));
 }
 
 bool went_unnoticed(const ReportInput& input) {
@@ -293,15 +285,7 @@ std::string still_holding(const ReportInput& input) {
   return "not linearizable; " + (text.empty() ? "no weaker level is known to hold" : text);
 }
 
-std::string_view glyph(Tone tone) {
-  switch (tone) {
-    case Tone::good: return "✓";
-    case Tone::bad: return "✗";
-    case Tone::unknown: return "?";
-    case Tone::broken: return "!";
-  }
-  FL_ASSERT(false && "unknown tone");
-}
+std::string_view glyph(Tone tone) { return std::array{"✓", "✗", "?", "!"}.at(std::to_underlying(tone)); }
 
 std::string property(const ReportInput& input) {
   if (const Finding* finding = leading_node_finding(input)) return finding->is_of_program() ? "program" : "nodes";

@@ -1,8 +1,6 @@
 #include "words.hpp"
 #include "isolation.hpp"
 
-#include <faultline/text.hpp>
-
 #include <fmt/format.h>
 
 #include <algorithm>

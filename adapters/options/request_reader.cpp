@@ -13,6 +13,7 @@
 #include <iterator>
 #include <utility>
 
+#include "adapters/platform/outputs.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/toml_text.hpp"
@@ -487,7 +488,14 @@ Result<Request> Request::from_file(const std::string& path, std::string_view sec
   }
   RequestReader reader{Request()};
   reader.read_file(path, section);
-  return reader.result();
+  auto request = reader.result();
+  // A run repeats beside itself, unless it has moved or belongs to a result, which must not gain runs of another build.
+  std::error_code ignored;
+  const auto run = std::filesystem::absolute(path, ignored).parent_path();
+  if (!request || !std::filesystem::exists(run / "history.jsonl", ignored)) return request;
+  if (!std::filesystem::equivalent(run / "../..", request.value().out(), ignored) || !index_page_above(run).empty())
+    request.value().out.unset();
+  return request;
 }
 
 Result<Request> Request::including_keys(const std::vector<std::string>& pairs) const {

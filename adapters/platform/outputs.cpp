@@ -18,12 +18,6 @@ Error refusal(const fs::path& path, std::string_view why) {
 }
 Error foreign(const fs::path& path) { return refusal(path, "this is not an earlier output, and it would be replaced"); }
 
-// Also true of a link that leads nowhere.
-bool is_present(const fs::path& path) {
-  std::error_code ignored;
-  return fs::exists(fs::symlink_status(path, ignored));
-}
-
 std::string head_of(const fs::path& file) {
   std::error_code ignored;
   std::string head(fs::is_regular_file(file, ignored) ? 64 << 10 : 0, '\0');
@@ -118,6 +112,19 @@ Result<void> check_shrunk_run(const fs::path& run, const std::vector<fs::path>& 
 }
 
 }  // namespace
+
+bool is_present(const fs::path& path) {
+  std::error_code ignored;
+  return fs::exists(fs::symlink_status(path, ignored));
+}
+
+Result<void> make_output_directory(const fs::path& directory) {
+  std::error_code error;
+  fs::create_directories(directory, error);
+  if (!error) return {};
+  return Error::environment(directory.string() + ": cannot create the directory: " + error.message(),
+                            "choose a writable one with --out");
+}
 
 bool holds_results(const fs::path& directory) {
   return std::ranges::any_of(std::array{"results.jsonl", "suite.json", unfinished_suite_file},

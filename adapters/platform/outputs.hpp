@@ -36,6 +36,9 @@ Result<void> check_output(const std::filesystem::path& path, Output kind,
 // Whether the name `latest` in this directory is free, or the link to a run.
 bool may_replace_latest(const std::filesystem::path& runs);
 
+// Also true of a link that leads nowhere.
+bool is_present(const std::filesystem::path& path);
+Result<void> make_output_directory(const std::filesystem::path& directory);
 // Whether a campaign, hunt or suite has begun to write its results there.
 bool holds_results(const std::filesystem::path& directory);
 // The relative path of the page of those results that hold this run or bundle. Empty if there are none.

@@ -47,42 +47,43 @@ enum class Rule : std::uint8_t {
   watch_lacks_first_prev_kv,
 };
 
-inline constexpr std::array<std::string_view, 29> rule_names{"refused-write-applied",
-                                                             "phantom-value",
-                                                             "revision-went-back",
-                                                             "duplicate-write",
-                                                             "revision-conflict",
-                                                             "stale-read",
-                                                             "wrong-read",
-                                                             "wrong-count",
-                                                             "wrong-compare",
-                                                             "wrong-metadata",
-                                                             "revoked-lease-key",
-                                                             "phantom-lease",
-                                                             "unexplained-delete",
-                                                             "unexplained-revision",
-                                                             "revision-out-of-bounds",
-                                                             "wrong-refusal",
-                                                             "watch-missed-event",
-                                                             "watch-missed-compacted-delete",
-                                                             "watch-split-revision",
-                                                             "watch-out-of-order",
-                                                             "watch-event-before-start",
-                                                             "watch-outside-filter",
-                                                             "watch-wrong-prev-kv",
-                                                             "watch-stalled",
-                                                             "progress-before-events",
-                                                             "progress-before-start",
-                                                             "progress-overtaken",
-                                                             "progress-went-back",
-                                                             "no-legal-log"};
+inline constexpr auto rule_names = std::to_array<ClassName>({
+    "refused-write-applied",
+    "phantom-value",
+    "revision-went-back",
+    "duplicate-write",
+    "revision-conflict",
+    "stale-read",
+    "wrong-read",
+    "wrong-count",
+    "wrong-compare",
+    "wrong-metadata",
+    "revoked-lease-key",
+    "phantom-lease",
+    "unexplained-delete",
+    "unexplained-revision",
+    "revision-out-of-bounds",
+    "wrong-refusal",
+    "watch-missed-event",
+    "watch-missed-compacted-delete",
+    "watch-split-revision",
+    "watch-out-of-order",
+    "watch-event-before-start",
+    "watch-outside-filter",
+    "watch-wrong-prev-kv",
+    "watch-stalled",
+    "progress-before-events",
+    "progress-before-start",
+    "progress-overtaken",
+    "progress-went-back",
+    "no-legal-log",
+});
 static_assert(rule_names.size() == static_cast<std::size_t>(Rule::no_legal_log) + 1);
-static_assert(std::ranges::all_of(rule_names, find_class));
 
 constexpr std::string_view name_of(Rule rule) {
   if (rule == Rule::progress_overtaken_below_start) rule = Rule::progress_overtaken;
   if (rule == Rule::watch_lacks_first_prev_kv) rule = Rule::watch_wrong_prev_kv;
-  return rule_names[static_cast<std::size_t>(rule)];
+  return rule_names[static_cast<std::size_t>(rule)].text;
 }
 // Returns an empty text if the class is the cause.
 constexpr std::string_view cause_of(Rule rule) {

@@ -145,8 +145,6 @@ void write_campaign_summary(HtmlWriter& html, const CampaignReport& report, cons
   if (!is_quiet) write_last_nights(html, report, extras.trends);
   if (!has_only_refusals) write_changes_card(html, changes_of(report));
   if (leading != nullptr) write_checks_card(html, report);
-  if (!extras.written_in.empty())
-    html.element("span", {{"id", "written-in"}, {"hidden", "hidden"}}, outside(extras.written_in, 1000));
 }
 
 void write_runs_tab(HtmlWriter& html, const CampaignReport& report) {
@@ -190,8 +188,7 @@ std::string render_campaign_page(const CampaignReport& report, const CampaignExt
                 {"runs", "Runs", [&report](HtmlWriter& html) { write_runs_tab(html, report); }},
                 {"coverage", "Coverage", [&report](HtmlWriter& html) { write_campaign_coverage(html, report); }},
                 {"configuration", "Configuration", configuration}},
-       .css = overview_style() + (campaign_rules + 1),
-       .folder = report.folder});
+       .css = overview_style() + (campaign_rules + 1)});
 }
 
 }  // namespace faultline::reports

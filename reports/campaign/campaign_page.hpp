@@ -25,7 +25,6 @@ struct FindingTrend {
 struct CampaignExtras {
   std::map<std::string, StepPicture> pictures = {};  // by the id of a finding
   std::vector<FindingTrend> trends = {};             // empty without earlier nights
-  std::string written_in = {};                       // the whole path, if CampaignReport::folder is a relative one
 };
 
 std::string render_campaign_page(const CampaignReport& report, const CampaignExtras& extras);

@@ -223,17 +223,6 @@ std::string render_campaign_annotations(const CampaignReport& report) {
   return first_annotations(lines, campaign_headline(report));
 }
 
-std::string render_behaviours(const std::vector<CampaignBehaviour>& behaviours) {
-  std::string table =
-      "| system | what happens | status | found | control valid | command |\n|---|---|---|---|---|---|\n";
-  for (const CampaignBehaviour& row : behaviours) {
-    table += fmt::format("| {} | {} | {} | {} of {} | {} of {} | {} |\n", as_prose(row.system), as_prose(row.what),
-                         as_prose(row.source.empty() ? row.status : row.status + ": " + row.source), row.found,
-                         row.runs, row.valid_controls, row.controls, as_code(row.command));
-  }
-  return table;
-}
-
 std::string render_campaign_badge(const CampaignReport& report) {
   return badge(campaign_headline(report), verdict_tone(report));
 }

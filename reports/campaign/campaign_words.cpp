@@ -1,7 +1,5 @@
 #include "campaign_words.hpp"
 
-#include <faultline/assert.hpp>
-
 #include <fmt/ranges.h>
 
 #include <algorithm>
@@ -18,13 +16,7 @@ using namespace reports;
 namespace reports {
 
 std::string_view state_word(FindingState state) {
-  switch (state) {
-    case FindingState::fresh: return "new";
-    case FindingState::again: return "again";
-    case FindingState::known: return "known";
-    case FindingState::overdue: return "overdue";
-  }
-  FL_ASSERT(false && "unknown state");
+  return std::array{"new", "again", "known", "overdue"}.at(std::to_underlying(state));
 }
 
 FindingGroup group_of(const CampaignFinding& finding) {

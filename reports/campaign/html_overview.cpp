@@ -78,7 +78,9 @@ void write_repeat_command(HtmlWriter& html, const std::string& program, const Co
   const bool needs_checkout =
       !command.system.empty() || command.path.empty() || (program.contains('/') && !program.starts_with('/'));
   const CommandLine shown{spoken(command_line(program, command, needs_checkout ? folder : "")), note};
+  html.open("div", {{"data-folder", needs_checkout ? outside(folder, 1000) : ""}});
   write_commands(html, {&shown, 1}, needs_checkout ? "" : in_page_directory);
+  html.close("div");
 }
 
 bool is_relative_link(std::string_view path) {

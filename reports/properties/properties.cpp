@@ -1,8 +1,6 @@
 // Properties as data: their state, their usual claims, their sum and their JSON.
 #include <faultline/properties.hpp>
 
-#include <faultline/formats.hpp>
-
 #include <algorithm>
 #include <array>
 

@@ -9,7 +9,6 @@
 
 #include <faultline/finding.hpp>
 #include <faultline/raft_invariants.hpp>
-#include <faultline/text.hpp>
 
 #include "faults.hpp"
 #include "history/base/phrases.hpp"

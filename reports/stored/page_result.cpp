@@ -22,14 +22,10 @@ std::optional<PageResult> result_in_words(std::string_view page) {
   if (top.empty() || !page.contains(" · Faultline</title>")) return std::nullopt;
   const auto words = [top](std::string_view opening, std::string_view closing) {
     std::string text(text_between(top, opening, closing));
-    for (const auto& [markup, meant] : {std::pair("<bdi>", ""),
-                                        {"</bdi>", ""},
-                                        {"&lt;", "<"},
-                                        {"&gt;", ">"},
-                                        {"&quot;", "\""},
-                                        {"&#39;", "'"},
-                                        {"&amp;", "&"}})
-      text = replace_each(std::move(text), markup, meant);
+    constexpr std::pair<const char*, const char*> escapes[] = {
+        {"<bdi>", ""}, {"</bdi>", ""}, {"&lt;", "<"}, {"&gt;", ">"}, {"&quot;", "\""}, {"&#39;", "'"}, {"&amp;", "&"},
+    };
+    for (const auto& [markup, meant] : escapes) text = replace_each(std::move(text), markup, meant);
     return text;
   };
   return PageResult{std::string(top.substr(0, top.find('"'))), words(R"(<p class="subject">)", "</p>"),

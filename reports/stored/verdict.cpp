@@ -34,13 +34,15 @@ Value with_check(const Value& goal) {
 
 // Versions up to 0.9 stored no ids of goals. The name of a fault is one word, or that of an action.
 Value upgraded_goal(const Value& goal) {
-  static const std::map<std::string, const char*> ids{{"model", "model"},
-                                                      {"enough answers", "answers"},
-                                                      {"any fault", "any-fault"},
-                                                      {"the requested rate", "rate"},
-                                                      {"the scheduled actions", "scheduled-actions"},
-                                                      {"episodes", ""},
-                                                      {"snapshots", ""}};
+  static const std::map<std::string, const char*> ids{
+      {"model", "model"},
+      {"enough answers", "answers"},
+      {"any fault", "any-fault"},
+      {"the requested rate", "rate"},
+      {"the scheduled actions", "scheduled-actions"},
+      {"episodes", ""},
+      {"snapshots", ""},
+  };
   if (goal.get("id").is_string()) return goal;
   const std::string name = as_string(goal.get("name"));
   const bool is_fault = goal.get("area") == Value("fault") && (!name.contains(' ') || name.starts_with("action "));

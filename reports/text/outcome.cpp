@@ -3,8 +3,6 @@
 
 #include <algorithm>
 
-#include <faultline/formats.hpp>
-
 #include "conclusion.hpp"
 #include "history/notes/stored_fields.hpp"
 #include "properties/program_properties.hpp"

@@ -281,15 +281,7 @@ bool shows_nothing(const ReportInput& input) {
   return (input.verdict && untested(*input.verdict)) || !input.hardly_answered.empty();
 }
 
-std::string_view ending_word(Ending ending) {
-  switch (ending) {
-    case Ending::judged: return "judged";
-    case Ending::not_checked_yet: return "not-checked-yet";
-    case Ending::interrupted: return "interrupted";
-    case Ending::harness_failure: return "harness-failure";
-  }
-  FL_ASSERT(false && "unknown ending");
-}
+constexpr std::array ending_words{"judged", "not-checked-yet", "interrupted", "harness-failure"};
 
 }  // namespace
 
@@ -300,7 +292,7 @@ std::string render_verdict_json(const Conclusion& conclusion) {
   Json json{{"schema", 1},
             {"verdict", to_string(kind)},
             {"exit_code", exit_code(conclusion)},
-            {"ending", ending_word(input.ending)},
+            {"ending", ending_words.at(std::to_underlying(input.ending))},
             {"headline", conclusion.headline},
             {"property", property(input)},
             {"reason", text_or_null(plainly_valid ? "" : conclusion.sentence)},

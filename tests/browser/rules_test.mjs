@@ -121,7 +121,8 @@ copyFileSync(join(pages, 'night-after-untested.html'), join(pages, 'moved/index.
 const {page: moved} = await open(browser, join(pages, 'moved/index.html'), {paints: false});
 assert.match(await moved.innerText('.sentence'), /It was not tested the night before/);
 assert.match(await moved.innerText('.rows:has-text("Raft suite")'), /Tests of the Raft suite\s+1 of 2/);
-assert.match(await moved.locator('.step-text:has-text("fewest faults")').textContent(), /faultline run \S*\/moved'?\/shrunk\/run\.toml/);
+assert.match(await moved.locator('.cmd:has-text("--system")').textContent(), /^faultline replay \S*\/moved'?\/findings\/260ba686 --system mykv/);
+assert.match(await moved.locator('.cmd:has-text("shrunk")').textContent(), /^faultline run shrunk\/run\.toml/);
 
 const {page: known} = await open(browser, join(pages, 'night-of-known.html'), {paints: false});
 const colourOf = (page, row) => page.locator(`.checks li:has-text("${row}") > b`).first().evaluate(mark => getComputedStyle(mark).color);

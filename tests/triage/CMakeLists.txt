@@ -1,2 +1,2 @@
 faultline_tests(triage DEPENDS features)
-faultline_user_tests(triage final_findings fixing released week)
+faultline_user_tests(triage final_findings fixing laws released week)

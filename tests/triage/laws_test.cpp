@@ -175,7 +175,7 @@ TEST(Laws, AttemptsOnDifferentBuildsNeverCombine) {
     Rng rng(seed);
     std::vector<Attempts> shards(1 + rng.below(4));
     bool differ = false;
-    for (const auto part : {&Build::programs, &Build::sources, &Build::commit}) {
+    for (const auto part : {&Build::programs, &Build::sources, &Build::commit, &Build::simulator}) {
       Names values;
       for (Attempts& shard : shards) {
         shard.header.build.*part = std::array{"", "", "a", "a", "a", "b"}.at(rng.below(6));

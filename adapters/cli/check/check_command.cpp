@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "adapters/cli/judge.hpp"
-#include "adapters/options/units.hpp"
 #include "adapters/platform/memory_left.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/run/results/stored_run.hpp"

@@ -11,7 +11,6 @@
 #endif
 
 #include "adapters/cli/judge.hpp"
-#include "adapters/options/units.hpp"
 #include "adapters/platform/memory_left.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/run/model_program/command.hpp"

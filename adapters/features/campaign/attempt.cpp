@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "adapters/platform/outputs.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/run/results/stored_run.hpp"
 #include "history/base/parse_number.hpp"
@@ -19,10 +20,7 @@ using stored_fields::as_string;
 std::vector<fs::path> run_directories_in(const fs::path& attempt) {
   std::vector<fs::path> runs;
   for (const fs::path& named : subdirectories_of(attempt)) runs.append_range(subdirectories_of(named));
-  std::erase_if(runs, [](const fs::path& run) {
-    std::error_code ignored;
-    return !fs::exists(run / "run.toml", ignored);
-  });
+  std::erase_if(runs, [](const fs::path& run) { return !is_present(run / "run.toml"); });
   return runs;
 }
 
@@ -38,12 +36,12 @@ void mark_as_partial(Record& record) {
 
 // The scenario is written before the verdict, and names the detector that fired first.
 std::optional<Record> simulated_failure(const RunSpec& spec, const fs::path& run) {
-  const auto scenario = parse_json(read_file(run / "simulation.json").value_or(""));
-  const std::string detector = scenario ? as_string(scenario.value().get("expect").get("signature")) : "";
+  const auto scenario = parse_json(read_file(run / "simulation.json").value_or("")).value_or({});
+  const std::string detector = as_string(scenario.get("expect").get("signature"));
   if (detector.empty()) return std::nullopt;
   const RunOutcome outcome = runner::StoredRun(run).outcome();
   std::vector<std::string> detectors{detector};
-  std::string sentence = as_string(scenario.value().get("shows"));
+  std::string sentence = as_string(scenario.get("shows"));
   for (const Finding& finding : outcome.findings) {
     const std::string name = finding.origin == Origin::simulator ? finding.detector : "H:" + finding.detector;
     if (name == detector) sentence = finding.sentence;
@@ -69,7 +67,9 @@ RecordedAttempt read_run(const Matrix& matrix, const RunSpec& spec, const fs::pa
   }
   std::error_code error;
   const bool has_history = fs::file_size(run / "history.jsonl", error) > 0 && !error;
-  return {.run = run, .is_unchecked = has_history && !is_without_finding(stored.verdict())};
+  // A run that was killed in its first moments may have recorded only the logs of its nodes.
+  const bool has_begun = has_history || (!stored.has_verdict() && fs::exists(run / "clock.json", error));
+  return {.run = run, .is_unchecked = has_begun && !is_without_finding(stored.verdict())};
 }
 
 std::optional<Record> failure_in(const Matrix& plan, const RunSpec& spec, const fs::path& run, const RenewRun& check) {
@@ -108,7 +108,7 @@ std::vector<fs::path> subdirectories_of(const fs::path& directory) {
 std::vector<fs::path> attempts_of(const fs::path& campaign, const std::string& id) {
   std::vector<fs::path> attempts;
   const auto next = [&] { return campaign / "runs" / id / std::to_string(attempts.size() + 1); };
-  for (std::error_code ignored; fs::exists(next(), ignored);) attempts.push_back(next());
+  while (is_present(next())) attempts.push_back(next());
   return attempts;
 }
 
@@ -122,15 +122,13 @@ RunSpec unplanned_run(const Matrix& matrix, const fs::path& run) {
   return spec;
 }
 
-// An id begins with the number of its run.
+// An id begins with the number of its run, or in a suite with a time.
 std::optional<RunSpec> run_named(const Matrix& plan, const std::string& id) {
-  const auto number = parse_number<std::size_t>(id.substr(0, id.find('-')));
-  if (!number || *number == 0) return std::nullopt;
+  const std::size_t index = parse_number<std::size_t>(id.substr(0, id.find('-'))).value_or(0) - 1;
   if (!plan.hunt)
-    return *number <= plan.runs.size() && plan.runs[*number - 1].id == id ? std::optional(plan.runs[*number - 1])
-                                                                          : std::nullopt;
+    return index < plan.runs.size() && plan.runs[index].id == id ? std::optional(plan.runs[index]) : std::nullopt;
   RunSpec spec{
-      .index = *number - 1, .id = id, .target = plan.hunt->target, .options = plan.targets[plan.hunt->target].options};
+      .index = index, .id = id, .target = plan.hunt->target, .options = plan.targets[plan.hunt->target].options};
   spec.options.erase("nemesis");
   return spec;
 }

@@ -1,7 +1,5 @@
 #include "engine.hpp"
 
-#include <faultline/text.hpp>
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -74,7 +72,7 @@ CampaignEstimate estimate_campaign(const Matrix& matrix, const Shard& shard, con
 }
 
 CampaignEngine::CampaignEngine(const Matrix& matrix, const Shard& shard, CampaignFolder& folder, const Pace& pace,
-                               Progress& console, Publish publish)
+                               Progress& console, std::function<void()> publish)
     : matrix_(matrix),
       folder_(folder),
       console_(console),

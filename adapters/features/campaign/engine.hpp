@@ -57,10 +57,9 @@ Parallel parallel_of(const Budget& budget);
 
 class CampaignEngine {
  public:
-  using Publish = std::function<void()>;  // writes the pages
-
+  // `publish` writes the pages.
   CampaignEngine(const Matrix& matrix, const Shard& shard, CampaignFolder& folder, const Pace& pace, Progress& console,
-                 Publish publish);
+                 std::function<void()> publish);
 
   PoolEnd run();
 
@@ -109,7 +108,7 @@ class CampaignEngine {
   const Matrix& matrix_;
   CampaignFolder& folder_;
   Progress& console_;
-  Publish publish_;
+  std::function<void()> publish_;
   Parallel parallel_;
   ImprovingTime improving_;
   Stopwatch watch_;

@@ -1,6 +1,5 @@
 // What follows a failure: it is told, then made smaller, as long as there is time for that.
 #include <faultline/live/programs.hpp>
-#include <faultline/text.hpp>
 
 #include <fmt/format.h>
 

@@ -15,6 +15,7 @@
 #include <fstream>
 #include <utility>
 
+#include "adapters/platform/outputs.hpp"
 #include "adapters/platform/system.hpp"
 #include "history/base/write_bytes.hpp"
 #include "history/notes/stored_fields.hpp"
@@ -88,12 +89,7 @@ Result<Attempts> read_results(const fs::path& directory, const Matrix& plan) {
 
 Result<CampaignFolder> CampaignFolder::open(const fs::path& path, const Matrix& matrix, std::string_view toml,
                                             const Shard& shard, const std::string& utc) {
-  std::error_code error;
-  fs::create_directories(path / "runs", error);
-  if (error) {
-    return Error::environment(fmt::format("{}: cannot create the directory: {}", path.string(), error.message()),
-                              "choose a writable one with --out");
-  }
+  if (auto made = make_output_directory(path / "runs"); !made) return made.error();
   CampaignFolder folder;
   folder.path_ = path;
   const fs::path results = path / "results.jsonl";
@@ -161,8 +157,7 @@ Result<void> CampaignFolder::append(const Record& record) {
 
 fs::path new_directory_in(const fs::path& parent, const std::string& name) {
   fs::path directory = parent / name;
-  std::error_code ignored;
-  for (int n = 2; fs::exists(directory, ignored); ++n) directory = parent / fmt::format("{}.{}", name, n);
+  for (int n = 2; is_present(directory); ++n) directory = parent / fmt::format("{}.{}", name, n);
   return directory;
 }
 

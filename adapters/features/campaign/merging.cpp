@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "adapters/live/leftovers/mounts.hpp"
+#include "adapters/platform/outputs.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
 #include "attempt.hpp"
@@ -17,9 +18,7 @@ namespace fs = std::filesystem;
 
 // Only a merge may be replaced, since it has no runs of its own. Those of earlier versions name neither shard nor build.
 Result<void> prepare_output(const Matrix& plan, const std::string& toml, const fs::path& out) {
-  std::error_code error;
-  const auto there =
-      fs::exists(out / "results.jsonl", error) ? read_results_header(out) : ResultsHeader{.plan = plan.hash};
+  const auto there = is_present(out / "results.jsonl") ? read_results_header(out) : ResultsHeader{.plan = plan.hash};
   if (!there) return there.error();
   const ResultsHeader& header = there.value();
   const bool is_merge = !header.merged.empty() || (header.shard + header.build.programs + header.build.sources).empty();
@@ -30,10 +29,7 @@ Result<void> prepare_output(const Matrix& plan, const std::string& toml, const f
   for (const char* name : {"runs", "findings"}) {
     if (auto removed = live::remove_tree(out / name); !removed) return removed;
   }
-  fs::create_directories(out / "runs", error);
-  if (error)
-    return Error::environment(fmt::format("{}: cannot create the directory: {}", out.string(), error.message()),
-                              "choose a writable one with --out");
+  if (auto made = make_output_directory(out / "runs"); !made) return made;
   return write_file(out / "campaign.toml", toml);
 }
 

@@ -12,12 +12,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// "2026-11-20 02:14:06 UTC" as a name that sorts: "20261120T021406Z".
-std::string compact(std::string utc) {
-  std::erase_if(utc, [](char c) { return c < '0' || c > '9'; });
-  return utc.insert(std::min<std::size_t>(8, utc.size()), "T") + "Z";
-}
-
 std::map<fs::path, PastCampaign> read_nights(const fs::path& directory, const std::string& campaign,
                                              Progress* console) {
   std::map<fs::path, PastCampaign> nights;
@@ -39,6 +33,11 @@ bool shares_part(const PastCampaign& night, const std::set<std::uint64_t>& parts
 
 }  // namespace
 
+std::string compact_utc(std::string utc) {
+  std::erase_if(utc, [](char c) { return c < '0' || c > '9'; });
+  return utc.insert(std::min<std::size_t>(8, utc.size()), "T") + "Z";
+}
+
 std::vector<PastCampaign> nights_before(const ResultsHeader& tonight, const fs::path& directory,
                                         const std::string& campaign, Progress* console) {
   std::vector<PastCampaign> earlier;
@@ -58,7 +57,7 @@ Result<void> store_night(PastCampaign night, std::uint32_t id, const fs::path& d
   }
   const std::string own = id == 0 ? "" : fmt::format("-{:08x}", id);
   if (files.empty())
-    files.push_back(directory / fmt::format("{}{}-{}.json", compact(night.counts.utc), own, night.name));
+    files.push_back(directory / fmt::format("{}{}-{}.json", compact_utc(night.counts.utc), own, night.name));
   std::error_code ignored;
   fs::create_directories(directory, ignored);
   if (auto written = write_file(files.front(), to_json(night)); !written) return written;

@@ -11,6 +11,9 @@
 
 namespace faultline::campaign {
 
+// "2026-11-20 02:14:06 UTC" as a name that sorts: "20261120T021406Z".
+std::string compact_utc(std::string utc);
+
 // The nights of this campaign before the one with this header, oldest first. `directory` may be empty. A file that is no
 // night is passed over, and named in a note if `console` is given.
 std::vector<PastCampaign> nights_before(const ResultsHeader& tonight, const std::filesystem::path& directory,

@@ -36,8 +36,7 @@ void add_pace(PastCampaign& night, const Matrix& matrix, const std::vector<Recor
 Result<void> write_pages(const CampaignPages& pages, const Matrix& matrix, const CampaignResult& result) {
   const CampaignReport& report = result.report;
   const reports::CampaignExtras extras{.pictures = stored_pictures(report, pages.out, pages.renew_run),
-                                       .trends = result.trends,
-                                       .written_in = fs::absolute(report.folder).lexically_normal().string()};
+                                       .trends = result.trends};
   std::vector<std::pair<const char*, std::string>> files{
       {"campaign.json", result_json(matrix, result)},   {"junit.xml", render_campaign_junit(report)},
       {"summary.md", render_campaign_markdown(report)}, {"annotations.txt", render_campaign_annotations(report)},

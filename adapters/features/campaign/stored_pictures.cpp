@@ -8,6 +8,7 @@
 
 #include "adapters/platform/read_file.hpp"
 #include "reports/campaign/campaign_lines.hpp"
+#include "reports/campaign/campaign_parts.hpp"
 #include "reports/finding_title.hpp"
 
 namespace faultline::campaign {
@@ -16,8 +17,7 @@ namespace {
 namespace fs = std::filesystem;
 
 Value run_report_in(const fs::path& run) {
-  const auto parsed = parse_json(read_file(run / "report.json").value_or(""));
-  return parsed ? parsed.value() : Value();
+  return parse_json(read_file(run / "report.json").value_or("")).value_or({});
 }
 
 // The path was read from a file, and a renewal writes to it.

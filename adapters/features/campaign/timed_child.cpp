@@ -41,15 +41,9 @@ std::optional<ChildEnd> TimedChild::poll() {
 
 void TimedChild::stop() const { child_.signal(ends_at_once_ ? SIGKILL : SIGTERM); }
 
-std::string TimedChild::printed() const {
-  const auto text = read_file(directory_ / "printed.json");
-  return text ? text.value() : "";
-}
+std::string TimedChild::printed() const { return read_file(directory_ / "printed.json").value_or(""); }
 
-std::string TimedChild::errors() const {
-  const auto text = read_file(directory_ / "said.txt");
-  return text ? text.value() : "";
-}
+std::string TimedChild::errors() const { return read_file(directory_ / "said.txt").value_or(""); }
 
 std::uint64_t now_ms() {
   using namespace std::chrono;

@@ -9,6 +9,7 @@
 #include "adapters/run/results/stored_run.hpp"
 #include "files.hpp"
 #include "history/base/phrases.hpp"
+#include "history/value_parts.hpp"
 
 namespace faultline::serve {
 
@@ -39,11 +40,6 @@ std::uint64_t stamp_of(const fs::path& root, const std::vector<std::string>& par
   return changed * 31 + file->size + static_cast<std::uint64_t>(found.st_ino);
 }
 
-json field(const json& object, const char* name) {
-  const auto found = object.find(name);
-  return found == object.end() ? json() : *found;
-}
-
 // How long the history is, from its last whole line.
 json seconds_of(const fs::path& root, const std::vector<std::string>& run) {
   const auto tail = read_below(root, with(run, "history.jsonl"), last_line_limit, true);
@@ -53,9 +49,9 @@ json seconds_of(const fs::path& root, const std::vector<std::string>& run) {
   const std::size_t before = tail->rfind('\n', end - 1);
   const std::size_t begin = before == std::string::npos ? 0 : before + 1;
   const json line = json::parse(tail->substr(begin, end - begin), nullptr, false);
-  if (!line.is_object() || !field(line, "time").is_number_integer()) return {};
+  if (!line.is_object() || !line.value("time", json()).is_number_integer()) return {};
   constexpr double per_second = 1e9;
-  return static_cast<double>(field(line, "time").get<std::int64_t>()) / per_second;
+  return static_cast<double>(line.value("time", json()).get<std::int64_t>()) / per_second;
 }
 
 // Their classes, and their sentences as one text to search in.
@@ -68,16 +64,6 @@ json findings_of(const runner::StoredRun& run) {
     if (sentences.size() < most_text) sentences += finding.sentence + " ";
   }
   return {{"classes", classes}, {"sentences", sentences}};
-}
-
-json kinds_of(const json& faults) {
-  json kinds = json::array();
-  if (!faults.is_array()) return kinds;
-  for (const json& fault : faults) {
-    if (fault.is_object())
-      kinds.push_back({{"kind", field(fault, "kind")}, {"count", field(fault, "count")}, {"bit", field(fault, "bit")}});
-  }
-  return kinds;
 }
 
 }  // namespace
@@ -142,7 +128,7 @@ json Runs::progress_of(const Parts& run) const {
   json progress = json::parse(*text, nullptr, false);
   if (!progress.is_object()) return {};
   const auto now = std::chrono::system_clock::now().time_since_epoch();
-  const json updated = field(progress, "updated");
+  const json updated = progress.value("updated", json());
   const auto age = now - std::chrono::nanoseconds(updated.is_number_integer() ? updated.get<std::int64_t>() : 0);
   progress["silent"] = age > silent_after;
   return progress;
@@ -151,11 +137,13 @@ json Runs::progress_of(const Parts& run) const {
 json Runs::summary_of(const Parts& run) const {
   const auto stored =
       runner::StoredRun::of_text(read_below(directory_, with(run, verdict_file), verdict_limit).value_or(""));
-  const auto stored_field = [&stored](const char* name) { return json::parse(to_json(stored.verdict().get(name))); };
-  json summary{{"path", join(run, "/")}, {"faults", kinds_of(stored_field("faults"))}};
+  json summary{{"path", join(run, "/")}, {"faults", json::array()}};
   for (const char* name : {"utc", "verdict", "ending", "headline", "reason", "target", "workload", "nemesis", "seed",
                            "operations", "model", "property"})
-    summary[name] = stored_field(name);
+    summary[name] = json::parse(to_json(stored.verdict().get(name)));
+  for (const Value& fault : items_in(stored.verdict().get("faults"))) {
+    if (fault.is_map()) summary["faults"].push_back(json::parse(to_json(fault)));
+  }
   // Numbers of 64 bits are not JavaScript's.
   if (summary["seed"].is_number_integer()) summary["seed"] = summary["seed"].dump();
   summary.update(findings_of(stored));

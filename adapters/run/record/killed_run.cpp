@@ -20,8 +20,7 @@ namespace fs = std::filesystem;
 
 // A node may log anything while it is being shut down.
 bool was_watching_nodes(const fs::path& directory) {
-  const auto progress = parse_json(read_file(directory / "progress.json").value_or(""));
-  const Value phase = progress ? progress.value().get("phase") : Value();
+  const Value phase = parse_json(read_file(directory / "progress.json").value_or("")).value_or({}).get("phase");
   return phase.is_string() && phase != Value("setup") && phase != Value("tear down") && phase != Value("check");
 }
 
@@ -70,9 +69,9 @@ std::vector<SystemEvent> unrecorded_fatal_lines(const RunConfig& config, const f
                                                 const History& history) {
   constexpr Duration time_to_record = std::chrono::seconds(2);
   const auto clock = read_run_clock(directory);
-  if (!clock || history.empty() || config.is_deterministic || !was_watching_nodes(directory)) return {};
+  if (!clock || config.is_deterministic || !was_watching_nodes(directory)) return {};
   const auto patterns = patterns_of(config, directory);
-  const Instant end = history.time(static_cast<EventIndex>(history.size() - 1));
+  const Instant end = history.empty() ? Instant() : history.time(static_cast<EventIndex>(history.size() - 1));
   if (!patterns || end == no_time) return {};
   const Instant since = end - time_to_record;
   const std::vector<SystemEvent> recorded = system_events(history);

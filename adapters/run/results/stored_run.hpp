@@ -16,11 +16,7 @@ class StoredRun {
   explicit StoredRun(const std::filesystem::path& directory)
       : verdict_(stored::parse_verdict(read_file(directory / verdict_file).value_or(""))) {}
   // From the bytes of that file, or from what `--json` printed.
-  static StoredRun of_text(std::string_view json) {
-    StoredRun run;
-    run.verdict_ = stored::parse_verdict(json);
-    return run;
-  }
+  static StoredRun of_text(std::string_view json) { return {std::in_place, json}; }
 
   // False if the file is missing or damaged, as after a kill. The outcome is then a harness error.
   [[nodiscard]] bool has_verdict() const { return verdict_.is_map(); }
@@ -31,7 +27,7 @@ class StoredRun {
   [[nodiscard]] std::vector<Property> properties() const { return stored::properties_in(verdict_); }
 
  private:
-  StoredRun() = default;
+  StoredRun(std::in_place_t, std::string_view json) : verdict_(stored::parse_verdict(json)) {}
 
   Value verdict_;
 };

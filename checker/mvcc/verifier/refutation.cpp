@@ -308,7 +308,7 @@ class ViolationCheck {
 }  // namespace
 
 bool confirms(const Evidence& evidence, const MvccProof::Violation& violation, const std::function<bool()>& stop) {
-  const auto name = std::ranges::find(rule_names, violation.name);
+  const auto name = std::ranges::find(rule_names, violation.name, &ClassName::text);
   if (name == rule_names.end() || violation.revisions.empty() || violation.culprit >= evidence.includes.size() ||
       !evidence.includes[violation.culprit])
     return false;

@@ -8,23 +8,22 @@ function selectText(element: Element): void {
   selection?.addRange(range);
 }
 
-// Commands name the folder in which the page was written. If that has been moved, they follow it.
-function relocated(command: string): string {
-  const written = document.querySelector('main')?.dataset['folder'];
+// A command may name the folder in which the page was written. If that has been moved, the command follows it.
+function relocated(element: Element): string {
+  const command = element.firstChild?.textContent ?? '';
+  const written = element.closest<HTMLElement>('[data-folder]')?.dataset['folder'];
   const folder = /^(.*)\/(report|index)\.html$/.exec(location.pathname)?.[1];
   if (location.protocol !== 'file:' || !written || !folder) return command;
-  // A path from the user's checkout is shorter, and right as long as the page is where it was written.
-  if (document.getElementById('written-in')?.textContent === decodeURIComponent(folder)) return command;
   const inQuotes = (path: string): string => path.replaceAll("'", "'\\''");
   const here = inQuotes(decodeURIComponent(folder));
   const word = /^[\w./:=,+@%-]+$/.test(here) ? here : `'${here}'`;
-  return command.replaceAll(` '${inQuotes(written)}`, () => ` '${here}`).replaceAll(` ${written}`, () => ` ${word}`);
+  const end = written.startsWith('/') ? '' : '/';
+  return command.replace(` '${inQuotes(written)}${end}`, () => ` '${here}${end}`).replace(` ${written}${end}`, () => ` ${word}${end}`);
 }
 
 export function addCopyButtons(): void {
-  for (const step of document.querySelectorAll('.step-text bdi')) step.textContent = relocated(step.textContent ?? '');
   for (const command of document.querySelectorAll('.commands .cmd')) {
-    if (command.firstChild) command.firstChild.textContent = relocated(command.textContent ?? '');
+    if (command.firstChild) command.firstChild.textContent = relocated(command);
     const button = document.createElement('button');
     button.type = 'button';
     button.className = 'copy';

@@ -210,7 +210,8 @@ TEST(OverviewPages, SamplePagesLinkOnlyToAnchorsThatTheyHaveOnce) {
   untested.report.test_marks = {{"failover", "passed"}, {"learner", "untested"}, {"restart", "untested"}};
   untested.report.applying_tests = 2;
   untested.report.findings.back().shrunk = "1 fault";
-  untested.report.findings.back().story = "With the fewest faults: faultline run /srv/ci/night/shrunk/run.toml";
+  untested.report.findings.back().repeat_shrunk = {"run", "shrunk/run.toml"};
+  untested.report.findings.back().repeat.system = "mykv";
   write("night-after-untested", untested.page());
   Night known;
   known.report.findings.pop_back();

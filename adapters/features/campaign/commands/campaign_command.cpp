@@ -3,7 +3,6 @@
 // Order of safety: everything that can be wrong with the file or the machine is said before anything is made; the folder is printed first
 // and last; what is finished is on disk as it happens (folder.hpp); the pages are written when a failure is proved, and at every end,
 // also of an interrupted one.
-#include <faultline/text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -13,7 +12,7 @@
 #include <algorithm>
 #include <set>
 
-#include "adapters/cli/judge.hpp"
+#include "adapters/cli/commands.hpp"
 #include "adapters/cli/run/features.hpp"
 #include "adapters/features/campaign/engine.hpp"
 #include "adapters/features/campaign/feature.hpp"
@@ -21,11 +20,11 @@
 #include "adapters/features/campaign/pages.hpp"
 #include "adapters/features/guest/kernel.hpp"
 #include "adapters/options/secret_options.hpp"
-#include "adapters/options/units.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
 #include "preparation.hpp"
 #include "print.hpp"
+#include "reports/campaign/campaign_words.hpp"
 #include "tested_build.hpp"
 
 namespace faultline::cli {
@@ -97,11 +96,6 @@ Result<std::vector<runner::RunConfig>> check_runs(const std::string& path, const
   return bad_input ? Error::bad_input(join(problems, "\n")) : Error::environment(join(problems, "\n"));
 }
 
-std::string time_words(double seconds) {
-  const auto whole = static_cast<std::uint64_t>(seconds + 0.5);
-  return whole < 120 ? fmt::format("{} s", whole) : fmt::format("{} min", (whole + 30) / 60);
-}
-
 class CampaignVerb {
  public:
   CampaignVerb(const Request& request, Console& console) : request_(request), console_(console) {}
@@ -151,7 +145,7 @@ class CampaignVerb {
  private:
   [[nodiscard]] std::string estimate_text(const campaign::CampaignEstimate& estimated) const {
     return fmt::format("{} runs ({} live, {} simulated), about {}", estimated.live + estimated.simulated,
-                       estimated.live, estimated.simulated, time_words(estimated.seconds));
+                       estimated.live, estimated.simulated, reports::time_text(estimated.seconds));
   }
   [[nodiscard]] std::string disk_text(const campaign::CampaignEstimate& estimated) const {
     return fmt::format("disk: at most {} by runs in progress, {} for runs that pass, {} for failures",

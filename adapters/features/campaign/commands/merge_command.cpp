@@ -1,7 +1,7 @@
 // faultline merge: one result of many directories, the same whatever the split and the order.
 #include <fmt/format.h>
 
-#include "adapters/cli/judge.hpp"
+#include "adapters/cli/commands.hpp"
 #include "adapters/features/campaign/folder.hpp"
 #include "adapters/features/campaign/merging.hpp"
 #include "adapters/options/output_options.hpp"
@@ -43,8 +43,17 @@ Result<std::vector<campaign::Attempts>> read_shards(const std::vector<std::strin
   std::vector<std::string> problems;
   for (const std::string& directory : directories) {
     auto shard = read_results(directory, plan);
-    if (!shard) {
-      problems.push_back(shard.error().to_string());
+    std::string toml;
+    const auto own = shard ? plan_in(directory, toml) : shard.error();
+    if (!own) {
+      problems.push_back(own.error().to_string());
+    } else if (own.value().known != plan.known ||
+               !std::ranges::equal(own.value().canaries, plan.canaries, {}, &campaign::Canary::expect,
+                                   &campaign::Canary::expect)) {
+      problems.push_back(
+          fmt::format("{} and {} differ in their [[known]] tables or in `expect`\n  copy the campaign.toml that should "
+                      "count into the other directory",
+                      directories.front(), directory));
     } else if (shard.value().header.plan.empty()) {
       problems.push_back(fmt::format("{}: its results.jsonl is empty", directory));
     } else {

@@ -5,8 +5,10 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "adapters/cli/commands.hpp"
 #include "adapters/cli/judge.hpp"
 #include "adapters/features/campaign/ledger/result.hpp"
+#include "adapters/platform/outputs.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "reports/campaign/campaign_lines.hpp"
 #include "reports/campaign/changes.hpp"
@@ -24,13 +26,10 @@ int final_exit_code(const CampaignReport& report) {
 void print_campaign(const CampaignReport& report, const std::filesystem::path& out, Console& console) {
   console.summary(render_campaign_markdown(report));
   if (!console.json()) {
-    // A hunt's commands name its folder as from here, and so does the path of its page.
-    const std::filesystem::path folder = report.hunt ? std::filesystem::path(report.folder) : out;
-    std::error_code ignored;
-    const bool has_page = std::filesystem::exists(out / "index.html", ignored);  // The disk may be full.
-    const std::string page = has_page ? (folder / "index.html").string() : "";
-    console.result(reports::campaign_for_terminal(report, page, console.style()));
-    return;
+    const std::filesystem::path page = (report.hunt ? std::filesystem::path(report.folder) : out) / "index.html";
+    // A full disk may have left no page.
+    return console.result(
+        reports::campaign_for_terminal(report, is_present(page) ? page.string() : "", console.style()));
   }
   auto object = campaign::counts_json(report);
   object.update({{"exit_code", final_exit_code(report)},

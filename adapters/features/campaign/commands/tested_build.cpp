@@ -89,13 +89,10 @@ std::string digest_of_programs(const std::vector<runner::RunConfig>& configs) {
   return digest_of(files, parts);
 }
 
-// These mark a run or bundle, a cache, a build of CMake and an environment of Python. All differ between machines.
+// These mark a run or bundle, a cache, a build of CMake, and the packages of Python or Node.js. All differ between machines.
 bool is_generated(const fs::path& directory) {
-  const auto has = [&directory](const char* name) {
-    std::error_code ignored;
-    return fs::exists(directory / name, ignored);
-  };
-  return holds_results(directory) ||
+  const auto has = [&directory](const char* name) { return is_present(directory / name); };
+  return holds_results(directory) || directory.filename() == "node_modules" ||
          std::ranges::any_of(std::array{"run.toml", "CACHEDIR.TAG", "CMakeCache.txt", "pyvenv.cfg"}, has);
 }
 
@@ -122,11 +119,11 @@ campaign::Build tested_build(const campaign::Matrix& matrix, const std::vector<r
   for (const runner::RunConfig& config : configs) {
     if (config.system.description) directories.insert(config.system.description->file.parent_path());
   }
-  std::set<std::string> sources, simulator;
+  std::set<std::string> sources;
   for (const fs::path& directory : directories) sources.merge(sources_below(directory));
+  campaign::Build build{.sources = digest_of(sources, {})};
   if (std::ranges::any_of(matrix.runs, [&](const campaign::RunSpec& run) { return matrix.simulated(run); }))
-    simulator = {tool_versions().at("version"), tool_versions().at("commit")};
-  campaign::Build build{.sources = digest_of(sources, simulator)};
+    build.simulator = tool_versions().at("version") + " " + tool_versions().at("commit");
   if (configs.empty()) return build;
   build.programs = digest_of_programs(configs);
   build.commit = tested_commit(matrix);

@@ -25,9 +25,9 @@ Result<ResultsHeader> merged_header(std::span<const Attempts> shards) {
       if (const std::string difference = header.build.difference_from(other.header.build); !difference.empty())
         return Error::bad_input(
             fmt::format("{} and {} have tested {}", directory, other.directory, escape_controls(difference)),
-            "merge only shards of one build; build the system once, and give it to each shard");
+            "merge only shards of one build; give each shard the same files");
     }
-    for (const auto part : {&Build::programs, &Build::sources, &Build::commit})
+    for (const auto part : {&Build::programs, &Build::sources, &Build::commit, &Build::simulator})
       whole.build.*part = std::max(whole.build.*part, header.build.*part);
     whole.began = std::min(whole.began, header.began);
     whole.merged.merge(header.parts());

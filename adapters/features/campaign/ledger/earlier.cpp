@@ -26,9 +26,7 @@ void list_fields(auto& io, Conditions& conditions) {
   io.if_set("runs", conditions.runs);
 }
 
-}  // namespace faultline
-
-namespace faultline::campaign {
+namespace campaign {
 
 namespace {
 
@@ -255,4 +253,5 @@ PastCampaign with_earlier_merge(PastCampaign night, const PastCampaign& earlier)
   return night;
 }
 
-}  // namespace faultline::campaign
+}  // namespace campaign
+}  // namespace faultline

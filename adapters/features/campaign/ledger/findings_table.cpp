@@ -3,7 +3,9 @@
 
 #include <ranges>
 
-#include "adapters/platform/spelling.hpp"
+#include "history/base/phrases.hpp"
+#include "reports/text/escapes.hpp"
+#include "reports/words.hpp"
 #include "result.hpp"
 #include "run_options.hpp"
 
@@ -34,7 +36,7 @@ std::string typed_command(const RunSpec& run, bool is_simulated) {
 }  // namespace
 
 std::string findings_table(const Matrix& plan, const CampaignResult& result) {
-  std::vector<CampaignBehaviour> rows;
+  std::string rows;
   for (std::size_t index = 0; index < plan.canaries.size(); ++index) {
     const Canary& finding = plan.canaries[index];
     auto own =
@@ -42,15 +44,20 @@ std::string findings_table(const Matrix& plan, const CampaignResult& result) {
     if (finding.what.empty() || own.empty()) continue;
     const Record& example = *std::ranges::max_element(own, {}, std::bind_back(shows, std::cref(finding)));
     const RunSpec& run = plan.runs[example.index];
-    rows.push_back({example.version.empty() ? plan.targets[run.target].name : example.version, finding.what,
-                    finding.status, finding.source, typed_command(run, plan.simulated(run)),
-                    result.report.canaries[index].done, result.report.canaries[index].found});
+    std::size_t controls = 0, valid_controls = 0;
     for (const auto& [planned, cell] : std::views::zip(plan.cells, result.report.cells)) {
-      rows.back().controls += planned.control_of == index ? cell.runs - cell.not_run : 0;
-      rows.back().valid_controls += planned.control_of == index ? cell.valid : 0;
+      controls += planned.control_of == index ? cell.runs - cell.not_run : 0;
+      valid_controls += planned.control_of == index ? cell.valid : 0;
     }
+    const auto prose = [](const std::string& text) { return reports::prose(reports::spoken(text)); };
+    rows += fmt::format("| {} | {} | {} | {} of {} | {} of {} | {} |\n",
+                        prose(example.version.empty() ? plan.targets[run.target].name : example.version),
+                        prose(finding.what), prose(join_non_empty({finding.status, finding.source}, ": ")),
+                        result.report.canaries[index].found, result.report.canaries[index].done, valid_controls,
+                        controls, reports::code(reports::harmless(typed_command(run, plan.simulated(run)))));
   }
-  return rows.empty() ? "" : render_behaviours(rows);
+  if (rows.empty()) return {};
+  return "| system | what happens | status | found | control valid | command |\n|---|---|---|---|---|---|\n" + rows;
 }
 
 }  // namespace faultline::campaign

@@ -14,14 +14,15 @@
 #include "history/notes/causes/rust_names.hpp"
 #include "history/notes/raft/raft_rules.hpp"
 #include "history/notes/stored_fields.hpp"
-#include "reports/outcome.hpp"
 #include "reports/stored/fields.hpp"
 #include "reports/stored/verdict.hpp"
+#include "reports/words.hpp"
 #include "run_options.hpp"
 
 namespace faultline::campaign {
 
 using namespace stored_fields;
+using reports::counted;
 
 void list_fields(auto& io, Measured& measured) {
   io("seconds", measured.seconds);
@@ -61,12 +62,6 @@ using Json = nlohmann::ordered_json;
 
 constexpr std::array<std::string_view, 4> outcome_words{"valid", "invalid", "unknown", "broken"};
 constexpr std::size_t longest_sentence = 1000, longest_story = 4000, longest_shape = 400, longest_program = 200;
-
-// Null for anything but an object.
-Value object_in(std::string_view json) {
-  const auto parsed = parse_json(json);
-  return parsed && parsed.value().is_map() ? parsed.value() : Value();
-}
 
 // Wall-clock times have more digits than they mean.
 double rounded(double value) { return static_cast<double>(static_cast<std::uint64_t>(value * 1e6 + 0.5)) / 1e6; }
@@ -345,20 +340,15 @@ void add_planned_run(Matrix& matrix, Record& record) {
 }
 
 void add_scenario(Record& record, std::string_view printed, std::string_view scenario) {
-  const Value object = object_in(printed);
-  const Value written = object_in(scenario);
+  const Value object = parse_json(printed).value_or({});
+  const Value written = parse_json(scenario).value_or({});
   if (!object.is_map() || !written.is_map()) return;
-  std::vector<std::string> kinds;
-  const Value& schedule = written.get("run").get("schedule");
-  for (const Value& decision : items_in(schedule.get("decisions")))
-    kinds.push_back(as_string(decision.get("fault").get("kind")));
-  std::sort(kinds.begin(), kinds.end());
-  std::vector<std::string> distinct = kinds;
-  distinct.erase(std::unique(distinct.begin(), distinct.end()), distinct.end());
-  record.shape = clip(distinct.empty() ? "no fault" : join(distinct, "+"), longest_shape);
-  record.shrunk = fmt::format("{} fault{}, {} nodes, {} client{}{}", kinds.size(), kinds.size() == 1 ? "" : "s",
-                              as_count(object.get("nodes")), as_count(object.get("concurrency")),
-                              as_count(object.get("concurrency")) == 1 ? "" : "s",
+  const auto decisions = items_in(written.get("run").get("schedule").get("decisions"));
+  std::set<std::string> kinds;
+  for (const Value& decision : decisions) kinds.insert(as_string(decision.get("fault").get("kind")));
+  record.shape = clip(kinds.empty() ? "no fault" : join({kinds.begin(), kinds.end()}, "+"), longest_shape);
+  record.shrunk = fmt::format("{}, {} nodes, {}{}", counted(decisions.size(), "fault"), as_count(object.get("nodes")),
+                              counted(as_count(object.get("concurrency")), "client"),
                               is_true(object.get("one_minimal")) ? "; no smaller run fails" : "");
   std::string story;
   for (const Value& sentence : items_in(object.get("story"))) {
@@ -371,7 +361,7 @@ void add_minimal(Record& record, std::string_view history) {
   std::vector<std::string> operations;
   std::size_t lines = 0;
   for (const std::string& line : split(history, '\n')) {
-    const Value event = object_in(line);
+    const Value event = parse_json(line).value_or({});
     if (!event.is_map()) continue;
     ++lines;
     if (as_string(event.get("type")) == "invoke") operations.push_back(as_string(event.get("f")));
@@ -384,7 +374,7 @@ void add_minimal(Record& record, std::string_view history) {
 }
 
 void add_faults(Record& record, std::string_view printed) {
-  const Value object = object_in(printed);
+  const Value object = parse_json(printed).value_or({});
   if (!object.is_map()) return;
   for (const Value& other : items_in(object.get("other_findings"))) {
     Finding& finding = record.findings.emplace_back(read_stored<Finding>(other));
@@ -397,18 +387,16 @@ void add_faults(Record& record, std::string_view printed) {
   const std::uint64_t left = as_count(object.get("decisions")), removed = as_count(object.get("removed"));
   if (as_count(object.get("exit_code")) == 1) {
     const std::vector<std::string> kinds = strings_in<std::vector<std::string>>(object.get("kinds"));
-    text +=
-        fmt::format("{} of {} {}{} {} ({})", left, left + removed,
-                    as_string(object.get("unit")) == "episode" ? "episode" : "fault", left + removed == 1 ? "" : "s",
-                    object.get("one_minimal") == Value(false) ? "left when the time ran out" : "needed",
-                    kinds.empty() ? "none" : join(kinds, ", "));
+    text += fmt::format("{} of {} {} ({})", left,
+                        counted(left + removed, object.get("unit") == Value("episode") ? "episode" : "fault"),
+                        object.get("one_minimal") == Value(false) ? "left when the time ran out" : "needed",
+                        kinds.empty() ? "none" : join(kinds, ", "));
     record.has_shrunk_run = object.get("run").is_string();
     text += fmt::format("; fails in {} of {} runs", as_count(object.get("failed")), as_count(object.get("measured")));
     if (const auto needed = strings_in<std::vector<std::string>>(object.get("parameters")); !needed.empty())
       text += "; needs " + join(needed, ", ");
   } else {
-    const std::uint64_t runs = as_count(object.get("measured"));
-    text += fmt::format("its faults are not shrunk: it did not recur in {} run{}", runs, runs == 1 ? "" : "s");
+    text += "its faults are not shrunk: it did not recur in " + counted(as_count(object.get("measured")), "run");
   }
   record.shrunk = text;
 }

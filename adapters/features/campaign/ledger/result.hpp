@@ -1,11 +1,5 @@
 // The one function that makes the result of a campaign, a resume, a merge, a hunt and a suite. Pure.
-//
-// These laws hold by its construction:
-//   - Adding an attempt never removes a finding, because a run has the findings of all its attempts.
-//   - The order and the split of the attempts do not matter, nor does one that is given twice, because it sorts them.
-//   - An expectation accounts only for the findings that it names (Sighting).
-//   - Attempts on different builds never combine (merged_header()).
-//   - A finding is gone only if the night has tested what it needs (compare()).
+// docs/internals/architecture.md has its laws. They hold because it sorts the attempts, and counts the findings of all.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>

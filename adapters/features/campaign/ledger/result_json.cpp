@@ -31,23 +31,21 @@ Json finding_json(const CampaignFinding& f) {
   return one;
 }
 
+// Of one cell, or of all.
+Json with_outcomes(Json object, const auto& c) {
+  object.update({{"runs", c.runs}, {"valid", c.valid}, {"violated", c.violated}, {"known", c.known}});
+  object.update({{"unknown", c.unknown}, {"idle", c.idle}, {"broken", c.broken}, {"not_run", c.not_run}});
+  return object;
+}
+
 }  // namespace
 
 Json counts_json(const CampaignReport& report) {
   const CampaignCounts counts = campaign_counts(report);
-  return {{"schema", 1},
-          {"campaign", report.name},
-          {"verdict", campaign_verdict(report)},
-          {"exit_code", campaign_exit_code(report)},
-          {"runs", counts.runs},
-          {"done", counts.done},
-          {"valid", counts.valid},
-          {"violated", counts.violated},
-          {"known", counts.known},
-          {"unknown", counts.unknown},
-          {"idle", counts.idle},
-          {"broken", counts.broken},
-          {"canaries_missed", counts.canaries_missed}};
+  Json object{{"schema", 1}, {"campaign", report.name}, {"verdict", campaign_verdict(report)}};
+  object.update({{"exit_code", campaign_exit_code(report)}, {"done", counts.done}});
+  object["canaries_missed"] = counts.canaries_missed;
+  return with_outcomes(object, counts);
 }
 
 std::string result_json(const Matrix& plan, const CampaignResult& result) {
@@ -63,19 +61,8 @@ std::string result_json(const Matrix& plan, const CampaignResult& result) {
     canaries.push_back(
         {{"name", c.name}, {"expect", c.expected}, {"runs", c.runs}, {"done", c.done}, {"found", c.found}});
   Json& cells = list("cells");
-  for (const CampaignCell& c : report.cells) {
-    cells.push_back({{"target", c.target},
-                     {"workload", c.workload},
-                     {"nemesis", c.nemesis},
-                     {"runs", c.runs},
-                     {"valid", c.valid},
-                     {"violated", c.violated},
-                     {"known", c.known},
-                     {"unknown", c.unknown},
-                     {"idle", c.idle},
-                     {"broken", c.broken},
-                     {"not_run", c.not_run}});
-  }
+  for (const CampaignCell& c : report.cells)
+    cells.push_back(with_outcomes({{"target", c.target}, {"workload", c.workload}, {"nemesis", c.nemesis}}, c));
   const CampaignCoverage& c = report.coverage;
   Json faults = Json::object();
   for (const auto& [kind, seen] : c.faults) faults[kind] = {{"runs", seen.runs}, {"bit", seen.bit}};

@@ -40,10 +40,6 @@ std::set<std::string> sampled_settings(const Record& record) {
   return settings;
 }
 
-bool has_cause(const Record& record, const std::string& cause) {
-  return std::ranges::count(record.findings, cause, &Finding::cause) > 0;
-}
-
 std::string name_of_setting(const std::string& setting) { return setting.substr(0, setting.find('=')); }
 
 // Returns those of the faults or settings that `runs` runs share which chance is unlikely to explain.
@@ -280,7 +276,9 @@ void FindingTally::count(const Record& record, const Sighting& sighting) {
     shown.repeat = repeat_of(matrix_, record, finding);
   }
   if (shown.example.cause.empty()) shown.example.cause = finding.cause;
-  std::erase_if(shown.only_with, [&](const std::string& cause) { return !has_cause(record, cause); });
+  std::erase_if(shown.only_with, [&](const std::string& cause) {
+    return !std::ranges::contains(record.findings, cause, &Finding::cause);
+  });
   remember(shown.classes, finding.detector);
   add_symptoms(shown.symptoms, finding, record);
   remember(shown.mixes, scope.nemesis);

@@ -213,9 +213,8 @@ Result<Reproducer> read_reproducer(const fs::path& source, const std::string& na
   if (!reproducer) return reproducer;
   learn_from_directory(reproducer.value(), source);
   // The bundles of a hunt are in its findings/ID, and its state has its other findings.
-  const auto hunt = parse_json(read_file(source / "../../hunt.json").value_or(""));
-  if (!hunt) return reproducer;
-  for (const auto& [id, stored] : entries_in(hunt.value().get("findings")))
+  const auto hunt = parse_json(read_file(source / "../../hunt.json").value_or("")).value_or({});
+  for (const auto& [id, stored] : entries_in(hunt.get("findings")))
     reproducer.value().add_companion(stored_fields::read_stored<Finding>(stored));
   return reproducer;
 }

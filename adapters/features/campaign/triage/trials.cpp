@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "adapters/cli/console.hpp"
 #include "adapters/live/leftovers/mounts.hpp"
 #include "adapters/run/record/conclude.hpp"
 #include "adapters/run/results/stored_run.hpp"
@@ -25,14 +26,6 @@ Result<void> write_trial_files(const Reproducer& reproducer, const fs::path& dir
   if (auto written = write_file(directory / runner::given_schedule_file, schedule); !written) return written;
   return write_file(directory / "run.toml", options.to_toml(/*with_defaults=*/false));
 }
-
-class NoProgress final : public Progress {
-  void phase(std::string_view, std::string_view) override {}
-  void progress(std::string_view) override {}
-  void note(std::string_view) override {}
-  void log(std::string_view) override {}
-  void error(std::string_view) override {}
-};
 
 Trial judge_trial(const Reproducer& reproducer, RunOutcome outcome) {
   Trial trial{.outcome = std::move(outcome)};
@@ -111,7 +104,7 @@ Result<void> keep_trial(const Trial& trial, const fs::path& to, const std::strin
   // After an interrupt the check would be cut short, and a run that did not start has no history.
   const auto directory = runner::RunDirectory::open(to);
   if (interrupts() > 0 || !directory) return {};
-  NoProgress quiet;
+  cli::Console quiet(cli::Request::parse(*cli::find_verb("suite"), {"--quiet"}).value());
   const auto run =
       runner::conclude_recorded(cli::recorded_config(options.value()), directory.value(), quiet, {}, {.focus = focus});
   return run ? Result<void>() : run.error();

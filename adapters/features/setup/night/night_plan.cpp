@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "adapters/options/units.hpp"
+#include "adapters/platform/outputs.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "package_source.hpp"
 
@@ -14,11 +15,6 @@ namespace faultline::cli {
 namespace {
 
 namespace fs = std::filesystem;
-
-bool is_present(const fs::path& path) {
-  std::error_code ignored;
-  return fs::exists(path, ignored);
-}
 
 // The last part may be a link, which the job's checkout has as well.
 fs::path resolved(const fs::path& path) {

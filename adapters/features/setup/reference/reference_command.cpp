@@ -13,7 +13,6 @@
 #include "adapters/description/keys.hpp"
 #include "adapters/features/campaign/ledger/keys.hpp"
 #include "adapters/features/setup/feature.hpp"
-#include "adapters/options/units.hpp"
 #include "environment.hpp"
 #include "history/finding_classes.hpp"
 #include "history/notes/raft/raft_rules.hpp"

@@ -13,7 +13,6 @@
 #include "adapters/cli/check/store_directory.hpp"
 #include "adapters/cli/judge.hpp"
 #include "adapters/options/output_options.hpp"
-#include "adapters/options/units.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/run/results/run_directory.hpp"
 #include "reports/properties/program_properties.hpp"

@@ -9,7 +9,6 @@
 
 #include "adapters/cli/judge.hpp"
 #include "adapters/options/output_options.hpp"
-#include "adapters/options/units.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "nemesis/shrink_schedule.hpp"
 #include "sim_commands.hpp"

@@ -7,7 +7,6 @@
 #include <algorithm>
 
 #include "adapters/cli/judge.hpp"
-#include "adapters/options/units.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/run/results/stored_run.hpp"
 #include "history/notes/stored_fields.hpp"

@@ -29,11 +29,8 @@ std::set<fs::path, std::greater<>> result_files(const Request& asked, const std:
 
 // Empty if the file has no result of this system.
 std::optional<Value> read_suite_result(const std::filesystem::path& file, const std::string& system) {
-  const auto text = read_file(file);
-  const auto result = text ? parse_json(text.value()) : text.error();
-  if (!result || result.value().get("system") != Value(system) || !result.value().get("tests").is_list())
-    return std::nullopt;
-  return result.value();
+  const Value result = parse_json(read_file(file).value_or("")).value_or({});
+  return result.get("system") == Value(system) && result.get("tests").is_list() ? std::optional(result) : std::nullopt;
 }
 
 // Version 0.4 stored only the states of the tests and their variants.

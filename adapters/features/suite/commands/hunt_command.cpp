@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "adapters/cli/judge.hpp"
+#include "adapters/cli/commands.hpp"
 #include "adapters/cli/run/features.hpp"
 #include "adapters/features/campaign/commands/preparation.hpp"
 #include "adapters/features/campaign/commands/print.hpp"
@@ -17,7 +17,6 @@
 #include "adapters/features/suite/hunt/hunt_engine.hpp"
 #include "adapters/features/suite/playing/playing.hpp"
 #include "adapters/features/suite/presets/episode_options.hpp"
-#include "adapters/options/units.hpp"
 #include "adapters/platform/toml_text.hpp"
 #include "adapters/run/missing_faults.hpp"
 #include "adapters/run/schedule_file.hpp"

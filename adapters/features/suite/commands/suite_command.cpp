@@ -189,6 +189,12 @@ int play_suite(const Request& asked, campaign::Matrix& matrix, campaign::PlayedS
       make_suite_directory(asked.out.is_given() ? fs::path(asked.out()) : fs::path("suites") / played.system / name);
   if (!out) return fail(out.error(), console);
 
+  const auto store_shard = [&] {
+    return asked.shard.is_given() ? write_file(out.value() / shard_file, campaign::to_json(played)) : Result<void>();
+  };
+  played.is_interrupted = true;  // This is what a kill leaves.
+  if (auto stored = store_shard(); !stored) return fail(stored.error(), console);
+  played.is_interrupted = false;
   const Stopwatch watch;
   const auto results = [&] {
     played.seconds = std::chrono::duration<double>(watch.elapsed()).count();
@@ -213,10 +219,7 @@ int play_suite(const Request& asked, campaign::Matrix& matrix, campaign::PlayedS
   played.has_run_out_of_time = engine.has_run_out_of_time();
   if (end.failure) played.harness_error = runner::in_one_sentence(*end.failure);
   reports::SuiteReport report = results();
-  if (asked.shard.is_given()) {
-    const auto written = write_file(out.value() / shard_file, campaign::to_json(played));
-    if (!written) report.harness_error = runner::in_one_sentence(written.error());
-  }
+  if (auto stored = store_shard(); !stored) report.harness_error = runner::in_one_sentence(stored.error());
   return report_suite(std::move(report), accounts, asked, console);
 }
 

@@ -81,11 +81,7 @@ Result<std::string> write_schedule(const fs::path& directory, const std::string&
 }
 
 std::optional<fs::path> unfinished_hunt_in(const fs::path& parent, const Matrix& matrix, const Shard& shard) {
-  std::set<fs::path, std::greater<>> directories;
-  std::error_code error;
-  for (fs::directory_iterator at(parent, error), end; !error && at != end; at.increment(error))
-    directories.insert(at->path());
-  for (const fs::path& directory : directories) {
+  for (const fs::path& directory : subdirectories_of(parent) | std::views::reverse) {
     const auto header = read_results_header(directory);
     if (!header || header.value().plan != matrix.hash || header.value().shard != shard.text()) continue;
     if (!header.value().merged.empty() || !header.value().build.difference_from(matrix.build).empty()) continue;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <faultline/formats.hpp>
 #include <limits>
 
 #include "adapters/live/leftovers/mounts.hpp"
@@ -117,7 +118,7 @@ void HuntEngine::add_run(const PlannedRun& planned, EndedRun ended) {
   const RunSpec& spec = planned.spec;
   const fs::path directory = ended.directory.empty() ? ended.attempt : ended.directory;
   const fs::path all_attempts = folder_.path() / "runs" / spec.id;
-  const Value landmarks = json_or_null(read_file(directory / "landmarks.json"));
+  const Value landmarks = parse_json(read_file(directory / "landmarks.json").value_or("")).value_or({});
   Record& record = ended.record;
   record.planned = {spec.seed, planned.stage, spec.options, sampled_settings_in(directory, spec.options)};
   if (const auto blamed = planner_.start_settings().add_run(record); !blamed.empty()) {

@@ -2,6 +2,7 @@
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
+#include <faultline/formats.hpp>
 
 #include "adapters/platform/spelling.hpp"
 #include "adapters/run/results/stored_run.hpp"
@@ -100,7 +101,7 @@ void HuntEngine::finish_bundling(const std::string& id, const std::string& sourc
   bundling_.erase(id);
   state_.cpu_seconds += ended.cpu_seconds;
   if (pool_.has_stopped()) return;
-  const Value printed = json_or_null(ended.child.printed());
+  const Value printed = parse_json(ended.child.printed()).value_or({});
   if (ended.end.exit_code != 0) {
     failed_bundles_.emplace(id, source);
     return console_.error(fmt::format("finding {} could not be bundled from {}: {}", id, source,
@@ -176,7 +177,7 @@ void HuntEngine::finish_shrinking(const std::string& id, const std::string& sour
   // A cluster that spins takes more than the share of one run.
   state_.shrinking_seconds += std::max(seconds_of(ended.child.elapsed()) * static_cast<double>(allowance.runs_at_once),
                                        ended.cpu_seconds * static_cast<double>(capacity()) / core_count());
-  const Value printed = json_or_null(ended.child.printed());
+  const Value printed = parse_json(ended.child.printed()).value_or({});
   Record summary;
   add_faults(summary, ended.child.printed());
 
@@ -208,7 +209,7 @@ void HuntEngine::finish_shrinking(const std::string& id, const std::string& sour
 void HuntEngine::recover_runs() {
   for (const fs::path& directory : subdirectories_of(folder_.path() / "runs")) {
     const std::optional<RunSpec> named = run_named(matrix_, directory.filename());
-    if (!named || folder_.done(*named)) continue;
+    if (!named || named->index == none || folder_.done(*named)) continue;
     const RunSpec& left = *named;
     // The stored state may be older than the run, whose number must not be used again.
     state_.runs_begun = std::max<std::uint64_t>(state_.runs_begun, left.index + 1);

@@ -8,11 +8,6 @@
 
 namespace faultline::campaign {
 
-Value json_or_null(const Result<std::string>& text) {
-  auto value = text ? parse_json(text.value()) : text.error();
-  return value ? std::move(value).value() : Value();
-}
-
 Options sampled_settings_in(const std::filesystem::path& run, const Options& given) try {
   const toml::table file = toml::parse_file((run / "run.toml").string());
   Options settings;

@@ -10,8 +10,6 @@
 
 namespace faultline::campaign {
 
-Value json_or_null(const Result<std::string>& text);
-
 // The size of the cluster, the parameters of the description and the settings of the workload mvcc, by their keys of
 // --set, unless `given` has them.
 Options sampled_settings_in(const std::filesystem::path& run, const Options& given);

@@ -32,9 +32,7 @@ void list_fields(auto& io, KnownFinding& table) {
   io("tests", table.tests);
 }
 
-}  // namespace faultline
-
-namespace faultline::campaign {
+namespace campaign {
 
 using namespace stored_fields;
 
@@ -121,8 +119,7 @@ std::string difference_between(const PlayedSuite& one, const PlayedSuite& other)
   if (one.baseline.value_or(Baseline()).utc != other.baseline.value_or(Baseline()).utc)
     return "have different baselines";
   // The tables decide the ids that the cases refer to. A shard of an earlier version has stored those ids instead.
-  if (!one.build.sources.empty() && !other.build.sources.empty() &&
-      stored_value(one.known) != stored_value(other.known))
+  if (!one.build.sources.empty() && !other.build.sources.empty() && one.known != other.known)
     return "have different known findings";
   return one.plan == other.plan && one.is_retry == other.is_retry ? "" : "have different options";
 }
@@ -142,13 +139,16 @@ void add_shard_to(PlayedSuite& whole, const PlayedSuite& shard) {
 
 }  // namespace
 
+Matrix PlayedSuite::matrix() const {
+  return {.name = system,
+          .targets = {{.name = system}},
+          .known = known,
+          .hunt = Hunt(),
+          .baseline = baseline.value_or(Baseline())};
+}
+
 std::vector<CampaignFinding> PlayedSuite::findings() const {
-  const Matrix matrix{.name = system,
-                      .targets = {{.name = system}},
-                      .known = known,
-                      .hunt = Hunt(),
-                      .baseline = baseline.value_or(Baseline())};
-  return result_of(matrix, {{.header = {.began = utc}, .records = failures}}).value().report.findings;
+  return result_of(matrix(), {{.header = {.began = utc}, .records = failures}}).value().report.findings;
 }
 
 reports::SuiteReport PlayedSuite::report(const std::string& directory) const {
@@ -214,16 +214,13 @@ std::string to_json(const PlayedSuite& played) {
 }
 
 Result<PlayedSuite> played_suite_from(std::string_view json) {
-  const auto parsed = parse_json(json);
-  const Value stored = parsed ? parsed.value() : Value();
+  const Value stored = parse_json(json).value_or({});
   auto played = read_stored<PlayedSuite>(stored);
   played.shard.index = as_count(stored.get("shard")) - 1;
   played.cases = cases_from_value(stored.get("cases"));
   for (const Value& finding : items_in(stored.get("findings"))) add_stored_finding(played, finding);
-  for (const Value& run : items_in(stored.get("failures"))) {
-    const auto record = record_from(faultline::to_json(run));
-    played.failures.push_back(record ? record.value() : Record());
-  }
+  for (const Value& run : items_in(stored.get("failures")))
+    played.failures.push_back(record_from(faultline::to_json(run)).value_or({}));
   if (stored.get("messages").is_map()) played.messages = stored_summary(stored.get("messages"));
   const bool has_all_cases =
       stored.get("cases").is_list() && played.cases.size() == items_in(stored.get("cases")).size();
@@ -237,8 +234,14 @@ Result<PlayedSuite> merge_suites(std::vector<PlayedSuite> shards) {
   // A shard that is given twice counts once.
   std::map<std::pair<std::size_t, std::string>, PlayedSuite> distinct;
   std::vector<Attempts> builds;
-  std::set<std::size_t> numbers;
+  std::set<std::size_t> numbers, finished;
+  for (const PlayedSuite& shard : shards) {
+    if (!shard.is_interrupted && shard.harness_error.empty()) finished.insert(shard.shard.index);
+  }
   for (PlayedSuite& shard : shards) {
+    // A try that has ended makes up for one that has not, but not for its findings.
+    if (finished.contains(shard.shard.index))
+      std::tie(shard.is_interrupted, shard.harness_error) = std::pair(false, "");
     builds.push_back({"shard " + shard.shard.text(), {.build = shard.build}});
     numbers.insert(shard.shard.index);
     const std::pair key(shard.shard.index, to_json(shard));
@@ -260,4 +263,5 @@ Result<PlayedSuite> merge_suites(std::vector<PlayedSuite> shards) {
   return whole;
 }
 
-}  // namespace faultline::campaign
+}  // namespace campaign
+}  // namespace faultline

@@ -34,6 +34,7 @@ struct PlayedSuite {
   std::size_t missing_shards = 0;
   std::string program = {};  // with its release; empty until a run has finished
 
+  [[nodiscard]] Matrix matrix() const;
   // Those that result_of() gives for its failures.
   [[nodiscard]] std::vector<CampaignFinding> findings() const;
   [[nodiscard]] reports::SuiteReport report(const std::string& directory) const;

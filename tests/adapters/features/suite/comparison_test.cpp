@@ -356,6 +356,16 @@ TEST(SuiteShards, APassingRetryOfAShardDoesNotUndoItsFailure) {
   EXPECT_EQ(merge_suites({green, red}).value().report(".").exit_code(), 1);
 }
 
+TEST(SuiteShards, AWholeRetryMakesUpForAnInterruptedTry) {
+  const PlayedSuite whole = play_against({}, "", failing_in({}));
+  const PlayedSuite first_try{.system = "raft",
+                              .baseline = whole.baseline,
+                              .cases = enumerate_cases(choose_variants({}).value(), {}),
+                              .is_interrupted = true};
+  EXPECT_EQ(merge_suites({first_try}).value().report(".").exit_code(), 130);
+  EXPECT_EQ(merge_suites({first_try, whole}).value().report(".").exit_code(), 0);
+}
+
 TEST(SuiteShards, AMissingShardIsNoPass) {
   const PlayedSuite shard = play_against({}, "", failing_in({}), {0, 2, ""});
   EXPECT_EQ(shard.report(".").exit_code(), 0);

@@ -4,7 +4,6 @@
 
 #include "adapters/features/guest/guest.hpp"
 #include "adapters/features/guest/kernel.hpp"
-#include "adapters/options/units.hpp"
 #include "adapters/run/results/stored_run.hpp"
 
 namespace faultline::cli {

@@ -16,7 +16,6 @@
 #include "adapters/features/campaign/triage/replay.hpp"
 #include "adapters/features/simulator/commands/repeat.hpp"
 #include "adapters/features/simulator/commands/simulated.hpp"
-#include "adapters/options/units.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/run/schedule_file.hpp"
 #include "exact_replay.hpp"

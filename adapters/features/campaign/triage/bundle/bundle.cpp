@@ -2,7 +2,6 @@
 
 #include <faultline/formats.hpp>
 #include <faultline/systems/record.hpp>
-#include <faultline/text.hpp>
 
 #include <fmt/format.h>
 
@@ -177,17 +176,9 @@ Result<Bundle> write_account(const Reproducer& source, const Bundler& bundler, c
 
 // A bundle is where users add their notes. Some names belong to a bundle although not each one has them.
 void keep_added_files(const fs::path& old, const fs::path& out) {
-  std::vector<std::string_view> optional{"minimal.jsonl",
-                                         "certificate.json",
-                                         "clock.json",
-                                         "progress.json",
-                                         "console.log",
-                                         "system",
-                                         "nodes",
-                                         "clients",
-                                         systems::record_file,
-                                         runner::given_schedule_file,
-                                         finding_file};
+  std::vector<std::string_view> optional{"minimal.jsonl", "certificate.json", "clock.json", "progress.json",
+                                         "console.log",   "system",           "nodes",      "clients"};
+  optional.insert(optional.end(), {systems::record_file, runner::given_schedule_file, finding_file});
   optional.insert(optional.end(), std::begin(live::message_files), std::end(live::message_files));
   std::error_code error, ignored;
   std::vector<fs::path> names;
