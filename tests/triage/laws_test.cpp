@@ -18,7 +18,7 @@ namespace {
 
 using Names = std::set<std::string>;
 
-constexpr std::uint64_t seeds = 300;
+constexpr std::uint64_t cases_per_law = 300;
 constexpr const char* tonight = "2027-01-10 02:00:00 UTC";
 constexpr std::array classes{"stale-read", "lost-write", "crashed", "diverged"};
 constexpr std::array fault_kinds{"kill", "partition", "pause"};
@@ -96,7 +96,7 @@ Names findings_in(const CampaignReport& report) {
 
 TEST(Laws, AddingAnAttemptNeverRemovesAFinding) {
   std::size_t retries_of_failures = 0;
-  for (std::uint64_t seed = 0; seed < seeds / 3; ++seed) {
+  for (std::uint64_t seed = 0; seed < cases_per_law / 3; ++seed) {
     Rng rng(seed);
     const Matrix plan = seed % 2 == 0 ? campaign_plan() : hunt_plan();
     std::vector<Record> records;
@@ -120,7 +120,7 @@ TEST(Laws, OrderSplitAndCopiesOfAttemptsDoNotMatter) {
     return result_json(plan, result) + render_campaign_markdown(result.report) + render_campaign_junit(result.report) +
            reports::render_campaign_page(result.report, {});
   };
-  for (std::uint64_t seed = 0; seed < seeds / 3; ++seed) {
+  for (std::uint64_t seed = 0; seed < cases_per_law / 3; ++seed) {
     Rng rng(seed);
     const Matrix plan = seed % 2 == 0 ? campaign_plan() : hunt_plan();
     const std::vector<Record> records = attempts_for(plan, rng);
@@ -152,7 +152,7 @@ Names findings_by_hand(const Matrix& plan, const std::vector<Record>& records) {
 
 TEST(Laws, AnExpectationAccountsOnlyForTheFindingsThatItNames) {
   std::array<std::size_t, 2> nights{};
-  for (std::uint64_t seed = 0; seed < seeds; ++seed) {
+  for (std::uint64_t seed = 0; seed < cases_per_law; ++seed) {
     Rng rng(seed);
     const Matrix plan = seed % 2 == 0 ? campaign_plan() : hunt_plan();
     const std::vector<Record> records = attempts_for(plan, rng);
@@ -171,7 +171,7 @@ TEST(Laws, AnExpectationAccountsOnlyForTheFindingsThatItNames) {
 TEST(Laws, AttemptsOnDifferentBuildsNeverCombine) {
   const Matrix plan = campaign_plan();
   std::size_t refusals = 0;
-  for (std::uint64_t seed = 0; seed < seeds; ++seed) {
+  for (std::uint64_t seed = 0; seed < cases_per_law; ++seed) {
     Rng rng(seed);
     std::vector<Attempts> shards(1 + rng.below(4));
     bool differ = false;
@@ -218,7 +218,7 @@ struct SmallNight {
 
 TEST(Laws, AFindingIsGoneOnlyIfTheNightHasTestedWhatItNeeds) {
   std::size_t clean_nights = 0;
-  for (std::uint64_t seed = 0; seed < seeds; ++seed) {
+  for (std::uint64_t seed = 0; seed < cases_per_law; ++seed) {
     Rng rng(seed);
     constexpr std::array outcomes{Outcome::valid, Outcome::valid, Outcome::unknown, Outcome::broken};
     const SmallNight red = SmallNight::drawn(rng, Outcome::invalid);
@@ -239,7 +239,7 @@ TEST(Laws, AFindingIsGoneOnlyIfTheNightHasTestedWhatItNeeds) {
 TEST(Laws, NoVerdictDependsOnTheWordsOfAGoalOrAFinding) {
   const Matrix plan = campaign_plan();
   std::set<int> codes;
-  for (std::uint64_t seed = 0; seed < seeds; ++seed) {
+  for (std::uint64_t seed = 0; seed < cases_per_law; ++seed) {
     Rng rng(seed);
     std::vector<Record> records, reworded;
     for (const RunSpec& run : plan.runs) {

@@ -215,8 +215,8 @@ class Words(Nights):
         self.plan('wrong', limit='1s')
         self.assertEqual(self.play(), 1)
         run = self.runs()['0']
-        command = re.search(r'(?m)^faultline replay \.', (run / 'summary.md').read_text())[0]
-        self.sh(f'cd "{run}"; {command} --tries 1', None)
+        command = re.search(r'(?m)^faultline (run|replay) .*', (run / 'summary.md').read_text())[0]
+        self.sh(f'cd "{run}"; {command}', None)
         port = free_port()
         self.start(f'faultline serve night --port {port}', stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         self.eventually(lambda: self.sh(f': < /dev/tcp/127.0.0.1/{port}', None) == '' and self.code == 0)

@@ -30,8 +30,6 @@ namespace campaign {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
-
 using Night = reports::FindingTrend::Night;
 
 constexpr std::size_t most_remembered = 90;
@@ -142,10 +140,10 @@ void list_fields(auto& io, PastCampaign& night) {
 }
 
 std::string to_json(const PastCampaign& record) {
-  stored_fields::FieldWriter<Json> io;
+  stored_fields::FieldWriter<nlohmann::ordered_json> io;
   io("schema", 1);
   io.all(record);
-  return io.object().dump(1, ' ', false, Json::error_handler_t::replace) + "\n";
+  return io.object().dump(1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
 }
 
 Result<PastCampaign> past_from(std::string_view json) {

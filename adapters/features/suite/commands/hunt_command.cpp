@@ -181,6 +181,7 @@ int hunt(campaign::Matrix matrix, const std::string& toml, const Request& asked,
   offer.value().is_night = !pages.history.empty() || std::ranges::any_of(matrix.known, names_tests);
   const auto own_tests = tests_of_shard(shard.value());
   std::erase_if(offer.value().suite, [&](const campaign::SuiteCase& one) { return !own_tests.contains(one.test); });
+  for (campaign::Record record : folder.value().earlier_records()) add_planned_run(matrix, record);
   // What cannot be written now is reported when the pages are written for the last time.
   const auto publish = [&] { (void)write_hunt_pages(matrix, state.value(), pages, console).ok(); };
   const auto end = campaign::HuntEngine(matrix, state.value(), offer.value(), folder.value(), console, publish).run();

@@ -33,8 +33,8 @@ HuntEngine::HuntEngine(Matrix& matrix, HuntState& state, const HuntOffer& offer,
       planner_(matrix, state, tally_, offer),
       capacity_(offer.most_at_once == 1 ? 1 : matrix.budget.parallel),
       spent_before_(from_seconds(state.seconds)) {
-  for (Record record : folder.earlier_records()) {
-    add_planned_run(matrix, record);
+  for (std::size_t index = 0; Record record : folder.earlier_records()) {
+    record.index = index++;
     tally_.add(record);
     planner_.start_settings().add_run(record);
   }

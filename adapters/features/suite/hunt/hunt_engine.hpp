@@ -19,6 +19,7 @@ namespace faultline::campaign {
 class HuntEngine {
  public:
   // All references outlive it. The matrix gets the directory's runs. `publish` writes the pages.
+  // REQUIRES: the matrix has the runs of the folder's earlier records, in their order.
   HuntEngine(Matrix& matrix, HuntState& state, const HuntOffer& offer, CampaignFolder& folder, Progress& console,
              std::function<void()> publish);
 

@@ -224,13 +224,13 @@ time-limit = "1s"
             self.expect(f'FAULTLINE_SHARD={shard}/2 faultline campaign hunt.toml --out {shard} --verbose', 1, r'✗ .* \w{8} .*\(register, (usual settings|composed faults|random faults)\)')
         self.sh('faultline merge 1 2 1 --out merged', 1)
         runs = [run['run'] for run in self.results('merged')]
-        self.assertEqual(runs, [run['run'] for shard in '12' for run in self.results(shard)])
+        self.assertEqual(runs, sorted(run['run'] for shard in '12' for run in self.results(shard)))
         self.assertEqual(len(set(runs)), len(runs))
         finding, = json.loads(self.read('merged/campaign.json'))['findings']
         self.assertEqual(finding['failed'], len(runs))
         self.assertIn('panic: planted', self.read(f'merged/findings/{finding["id"]}/README.md'))
         self.sh(f'! grep -rE " {self.folder}/[12]/" merged --include=report.html --include=summary.md')
-        self.assertIn(f'replay {self.folder}/merged/findings/{finding["id"]} ', self.read(f'merged/findings/{finding["id"]}/summary.md'))
+        self.assertIn('faultline replay . --confirm', self.read(f'merged/findings/{finding["id"]}/summary.md'))
         self.assertIn('faultline replay . --confirm', self.read(f'merged/findings/{finding["id"]}/report.html'))
         self.assertIn(f'replay merged/findings/{finding["id"]} ', self.read('merged/summary.md'))
         self.write('known.toml', f'[[known]]\ntarget = "store"\nclass = "{finding["class"]}"\nuntil = 2999-01-01\nwhy = "planted"\n')

@@ -17,7 +17,7 @@ class Nights(AsAUser):
         self.sh(campaign)
         self.expect(campaign, 64, 'say nothing about the system now')
         self.edit('store/bugs.py', 'False', 'True')
-        self.expect(campaign, 64, 'a program or description has changed')
+        self.expect(campaign, 64, 'the system has changed .*different descriptions or programs')
 
     def test_real_a_hunt_with_a_shard_missing_or_cut_short_is_not_clean(self):
         for shard in (1, 2):
