@@ -408,6 +408,10 @@ void RequestReader::read_file(const std::string& path, std::string_view section)
   // A run.toml that the user has edited, and gives to `run`, is a configuration like any other.
   request_.is_stored = is_stored && (request_.arguments.empty() || !differs_from_verdict(file));
   if (request_.is_stored) drop_idle_options(request_);
+  // A run repeats beside itself, unless it has moved or belongs to a result, which must not gain runs of another build.
+  const auto run = absolute(file, ignored).parent_path();
+  const bool stays = equivalent(run / "../..", request_.out(), ignored) && index_page_above(run).empty();
+  if (request_.is_stored && section.empty() && !stays) request_.out.unset();
   // A file with a seed keeps the faults that it had before there was this option.
   if (chosen->contains("seed") && !request_.clock_skew.is_given() && std::ranges::contains(request_.nemesis(), "clock"))
     request_.clock_skew.set("random");
@@ -488,14 +492,7 @@ Result<Request> Request::from_file(const std::string& path, std::string_view sec
   }
   RequestReader reader{Request()};
   reader.read_file(path, section);
-  auto request = reader.result();
-  // A run repeats beside itself, unless it has moved or belongs to a result, which must not gain runs of another build.
-  std::error_code ignored;
-  const auto run = std::filesystem::absolute(path, ignored).parent_path();
-  if (!request || !std::filesystem::exists(run / "history.jsonl", ignored)) return request;
-  if (!std::filesystem::equivalent(run / "../..", request.value().out(), ignored) || !index_page_above(run).empty())
-    request.value().out.unset();
-  return request;
+  return reader.result();
 }
 
 Result<Request> Request::including_keys(const std::vector<std::string>& pairs) const {
