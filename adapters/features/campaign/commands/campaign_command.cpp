@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cmath>
 #include <set>
 
 #include "adapters/cli/commands.hpp"
@@ -24,7 +25,6 @@
 #include "adapters/platform/system.hpp"
 #include "preparation.hpp"
 #include "print.hpp"
-#include "reports/campaign/campaign_words.hpp"
 #include "tested_build.hpp"
 
 namespace faultline::cli {
@@ -144,8 +144,10 @@ class CampaignVerb {
 
  private:
   [[nodiscard]] std::string estimate_text(const campaign::CampaignEstimate& estimated) const {
-    return fmt::format("{} runs ({} live, {} simulated), about {}", estimated.live + estimated.simulated,
-                       estimated.live, estimated.simulated, reports::time_text(estimated.seconds));
+    const bool is_short = estimated.seconds < 119.5;
+    return fmt::format("{} runs ({} live, {} simulated), about {} {}", estimated.live + estimated.simulated,
+                       estimated.live, estimated.simulated, std::lround(estimated.seconds / (is_short ? 1 : 60)),
+                       is_short ? "s" : "min");
   }
   [[nodiscard]] std::string disk_text(const campaign::CampaignEstimate& estimated) const {
     return fmt::format("disk: at most {} by runs in progress, {} for runs that pass, {} for failures",
