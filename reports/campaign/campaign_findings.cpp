@@ -179,16 +179,17 @@ void write_unseen_findings(HtmlWriter& html, const CampaignReport& report) {
                           "not seen in " + counted(gone.runs, "run") + "; last seen " + outside(gone.last_seen)});
   }
   for (const CampaignGone& gone : report.not_retested) {
-    table.rows.push_back({distinct_title(gone.example.detector, gone.example.cause),
-                          outside(gone.target) + " × " + outside(gone.workload),
-                          "not tested: no run had its faults and settings; last seen " + outside(gone.last_seen)});
+    table.rows.push_back(
+        {distinct_title(gone.example.detector, gone.example.cause),
+         outside(gone.target) + " × " + outside(gone.workload),
+         "not tested: no run with its faults and settings had a verdict; last seen " + outside(gone.last_seen)});
   }
   for (const CampaignKnownUnseen& known : report.known_unseen) {
     table.rows.push_back({classes_text(known.anomaly),
                           outside(known.target) + (known.workload.empty() ? "" : " × " + outside(known.workload)),
                           "listed as known until " + outside(known.until) + ": " + spoken(known.why)});
   }
-  write_table_card(html, "Not seen this time", table);
+  write_table_card(html, "Not seen or not tested this time", table);
 }
 
 // A string in JSON is one in TOML too.
