@@ -1,11 +1,10 @@
 #include "effects.hpp"
 
-#include <faultline/nemesis.hpp>
-
 #include <algorithm>
 #include <array>
 #include <set>
 
+#include "history/notes/faults/fault_evidence.hpp"
 #include "history/notes/faults/leaders.hpp"
 #include "strict.hpp"
 
@@ -22,25 +21,19 @@ std::string counted_evidence(std::uint64_t count, std::string_view text) {
   return words;
 }
 
-// Whether a fault of this kind may be one of the package's.
-bool draws(const Package& package, std::string_view kind) {
-  const Kind* known = find_kind(kind);
-  return package.name == sequences_package || package.kind == kind ||
-         (package.kind == "action" && package.name == kind) || (known != nullptr && known->package == package.name);
-}
-
 void describe_effect(KindEffect& mine) {
   const auto append = [&](std::string_view text) { mine.text += (mine.text.empty() ? "" : ", ") + std::string(text); };
-  if (const Kind* kind = find_kind(mine.kind); kind != nullptr) {
-    for (const Evidence& evidence : kind->evidence) {
-      const auto found = mine.counters.find(std::string(evidence.counter));
-      if (found != mine.counters.end()) append(counted_evidence(found->second, evidence.text));
-    }
-  } else {
+  const auto counters = evidence_of(mine.kind == "power" ? "kill" : mine.kind);
+  if (counters.empty()) {
     for (const auto& [name, n] : mine.counters) append(fmt::format("{} {}", n, name));
+    mine.bit = mine.bit || !mine.text.empty();
   }
-  mine.bit = !mine.text.empty() || mine.leader_changes > 0;
-  if (mine.leader_changes > 0)
+  for (const Evidence& evidence : counters) {
+    const auto found = mine.counters.find(std::string(evidence.counter));
+    if (found != mine.counters.end()) append(counted_evidence(found->second, evidence.text));
+  }
+  if (mine.kind == "power" && !mine.bit && mine.count > 0) mine.text = "no effect: its nodes had written no data";
+  if (mine.bit && mine.leader_changes > 0)
     append(fmt::format("{} leader change{} meanwhile", mine.leader_changes, mine.leader_changes == 1 ? "" : "s"));
   // An action that returned an error may have done a part of its work.
   if (const auto errors = mine.counters.find("action_errors"); errors != mine.counters.end())
@@ -63,6 +56,7 @@ void add_to_effect(KindEffect& effect, const FaultRecord& fault) {
   for (const auto& [name, count] : fault.counters()) effect.counters[name] += count;
   ++(fault.was_injected() ? effect.count : effect.failed);
   if (fault.kind == FaultKind::action && !fault.refusal().empty()) ++effect.counters["action_errors"];
+  effect.bit = effect.bit || fault.took_effect();
   if (lacked_leader(fault)) ++effect.counters["without_leader"];
   if (effect.error.empty()) effect.error = fault.start.error;
 }
@@ -75,10 +69,11 @@ std::vector<FaultRecord> faults_of_nemesis(const History& history) {
 
 }  // namespace
 
-bool took_effect(const FaultRecord& fault) {
-  const Kind* kind = find_kind(fault.kind_name);
-  const auto is_shown = [&](const Evidence& evidence) { return fault.count(evidence.counter) > 0; };
-  return fault.was_injected() && kind != nullptr && std::ranges::any_of(kind->evidence, is_shown);
+bool is_counted_for(std::string_view name, const Package& group) {
+  if (group.name == "power" || group.name == "slow-sync") return name == "power";
+  const Kind* kind = find_kind(name);
+  return group.name == sequences_package || group.kind == name || (group.kind == "action" && group.name == name) ||
+         (kind != nullptr && kind->package == group.name);
 }
 
 bool lacked_leader(const FaultRecord& fault) {
@@ -93,16 +88,18 @@ std::vector<KindEffect> fault_effects(const History& history) {
   std::map<std::string, EventIndex> counted_until;  // by kind, since its faults may overlap
   for (const FaultRecord& fault : faults_of_nemesis(history)) {
     if (!fault.start.is_complete()) continue;
-    auto effect = std::ranges::find(effects, fault.kind_name, &KindEffect::kind);
-    if (effect == effects.end()) effect = effects.insert(effect, KindEffect{.kind = fault.kind_name});
+    auto effect = std::ranges::find(effects, fault.name(), &KindEffect::kind);
+    if (effect == effects.end()) effect = effects.insert(effect, KindEffect{.kind = fault.name()});
     add_to_effect(*effect, fault);
     // An election is not the effect of a fault that failed.
     if (!fault.was_injected() && !fault.works_while_starting()) continue;
-    EventIndex& until = counted_until[fault.kind_name];
+    EventIndex& until = counted_until[fault.name()];
     const EventIndex from = std::max(until, fault.start.invoked);
     until = std::max(from, fault.stop.completed);
-    effect->leader_changes +=
-        static_cast<std::size_t>(std::ranges::lower_bound(changes, until) - std::ranges::lower_bound(changes, from));
+    const auto meanwhile = std::ranges::lower_bound(changes, until) - std::ranges::lower_bound(changes, from);
+    effect->leader_changes += static_cast<std::size_t>(meanwhile);
+    // An election may be the work of another fault, so it counts only where the fault's own effect is not known.
+    effect->bit = effect->bit || (meanwhile > 0 && !fault.was_measured());
   }
   std::ranges::for_each(effects, describe_effect);
   return effects;
@@ -115,17 +112,19 @@ std::vector<std::string> never_came(const History& history, std::span<const std:
   for (const FaultRecord& fault : faults_of_nemesis(history)) {
     // Each built-in action has a package of its name.
     const Value& action = fault.parameter("name");
-    begun.insert(action.is_string() ? std::string(action.as_text()) : fault.kind_name);
+    begun.insert(action.is_string() ? std::string(action.as_text()) : fault.name());
     if (fault.kind == FaultKind::action) begun.emplace(actions_package);
     // That is how an episode kills a node at a file call.
-    if (fault.kind == FaultKind::crash_point && fault.parameter("call") == Value("any")) begun.emplace("kill");
+    if (fault.kind == FaultKind::crash_point && fault.parameter("call") == Value("any"))
+      begun.emplace(fault.cuts_power() ? "power" : "kill");
   }
   std::vector<std::string> missing;
   for (const std::string& name : requested) {
     const auto package = find_package(name);
-    const bool came = package ? std::any_of(begun.begin(), begun.end(),
-                                            [&](const std::string& kind) { return draws(*package.value(), kind); })
-                              : begun.contains(name);
+    const bool came = package
+                          ? std::any_of(begun.begin(), begun.end(),
+                                        [&](const std::string& kind) { return is_counted_for(kind, *package.value()); })
+                          : begun.contains(name);
     if (!came) missing.push_back(name);
   }
   return missing;

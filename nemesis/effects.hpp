@@ -3,6 +3,7 @@
 #pragma once
 
 #include <faultline/history.hpp>
+#include <faultline/nemesis.hpp>
 
 #include <map>
 #include <span>
@@ -14,7 +15,7 @@
 namespace faultline {
 
 struct KindEffect {
-  std::string kind;
+  std::string kind;        // see FaultRecord::name()
   std::size_t count = 0;   // faults applied
   std::size_t failed = 0;  // asked for, but not applied
   std::string error;       // of the first that failed
@@ -22,15 +23,15 @@ struct KindEffect {
   // 2}.
   std::map<std::string, std::int64_t> counters;
   std::size_t leader_changes = 0;  // while one was active
-  bool bit = false;                // a counter that shows an effect of this kind is above zero
+  bool bit = false;                // one of them had an effect
   std::string text;                // "812 packets dropped, 3 leader changes", "no effect"
 };
 
-// Whether it was injected, and a counter of its kind shows an effect.
-bool took_effect(const FaultRecord& fault);
-
 // Whether it was injected for the leader while none was known, so that a random node took its place.
 bool lacked_leader(const FaultRecord& fault);
+
+// Whether the faults that results count under this name may be those of the fault group.
+bool is_counted_for(std::string_view name, const Package& group);
 
 // By kind, in order of first appearance.
 std::vector<KindEffect> fault_effects(const History& history);

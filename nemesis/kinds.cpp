@@ -13,54 +13,6 @@ namespace faultline {
 
 namespace {
 
-namespace shows {
-constexpr std::array<Evidence, 4> partition{
-    {{"dropped_packets", "packets dropped"},
-     {"held_bytes", "bytes held back"},
-     {"cut_connections", "connections cut"},
-     {"independent_replies", "replies from nodes that never talk to each other"}}};
-constexpr std::array<Evidence, 4> kill{{{"killed", "daemons killed"},
-                                        {"held_syncs", "syncs held"},
-                                        {"rolled_back_pages", "unsynced pages lost"},
-                                        {"undone_entries", "unsynced directory entries lost"}}};
-constexpr std::array<Evidence, 1> restart{{{"restarted", "daemons restarted in turn"}}};
-constexpr std::array<Evidence, 1> upgrade{{{"upgraded", "daemons of another version"}}};
-constexpr std::array<Evidence, 1> pause{{{"paused", "daemons paused"}}};
-constexpr std::array<Evidence, 3> membership{
-    {{"removed", "members removed"}, {"added", "members added"}, {"requested", "changes requested once"}}};
-constexpr std::array<Evidence, 2> load{
-    {{"throttled", "times silenced or slowed"}, {"burst_writes", "writes in bursts"}}};
-constexpr std::array<Evidence, 2> gate{{{"gated_messages", "messages stopped"}, {"lost_messages", "messages lost"}}};
-constexpr std::array<Evidence, 1> clog{{{"held_packets", "packets held back"}}};
-constexpr std::array<Evidence, 6> packet{{{"delayed_packets", "packets delayed"},
-                                          {"lost_packets", "packets lost"},
-                                          {"duplicated_packets", "packets duplicated"},
-                                          {"reordered_packets", "packets reordered"},
-                                          {"corrupted_packets", "packets corrupted"},
-                                          {"throttled_packets", "packets throttled"}}};
-constexpr std::array<Evidence, 3> crash_point{{{"crashed", "daemons crashed at the call"},
-                                               {"rolled_back_pages", "unsynced pages lost"},
-                                               {"undone_entries", "unsynced directory entries lost"}}};
-constexpr std::array<Evidence, 1> clock_reads{{{"clock_reads", "reads of a skewed clock"}}};
-constexpr std::array<Evidence, 1> io_error{{{"io_errors", "calls failed"}}};
-constexpr std::array<Evidence, 2> fsync_error{
-    {{"failed_syncs", "syncs failed"}, {"dropped_pages", "pages dropped by a failed sync"}}};
-constexpr std::array<Evidence, 1> enospc{{{"refused_writes", "writes refused for lack of space"}}};
-constexpr std::array<Evidence, 1> slow_disk{{{"slowed_calls", "disk calls slowed down"}}};
-constexpr std::array<Evidence, 1> bit_flip{{{"flipped_bits", "bits flipped"}}};
-constexpr std::array<Evidence, 1> truncated{{{"truncated_bytes", "bytes cut off"}}};
-constexpr std::array<Evidence, 1> wipe{{{"wiped", "data directories removed"}}};
-constexpr std::array<Evidence, 1> pressure{{{"slowed_events", "events slowed down"}}};
-constexpr std::array<Evidence, 8> administer{{{"compact", "compactions"},
-                                              {"defragment", "defragmentations"},
-                                              {"transfer", "leader transfers"},
-                                              {"learner", "learners added"},
-                                              {"force-new-cluster", "clusters recovered from one member"},
-                                              {"performed", "performed"},
-                                              {"interrupted", "interrupted by a kill"},
-                                              {"killed", "daemons killed"}}};
-}  // namespace shows
-
 // --- parameters ------------------------------------------------------------------------------------------------------
 
 using TwoWords = std::array<std::string_view, 2>;
@@ -290,48 +242,36 @@ struct KindRow {
 };
 
 constexpr KindRow kind_rows[] = {
-    {{"partition", "orange", "partitions the network between nodes, in all shapes", shows::partition, "partition"},
+    {{"partition", "orange", "partitions the network between nodes, in all shapes", "partition"},
      read_partition,
      false},
-    {{"kill", "vermillion", "kills daemons (SIGKILL, or a power loss) and starts them again", shows::kill, "kill"},
-     read_kill},
-    {{"restart", "vermillion", "stops daemons and starts them again, each once the one before is ready", shows::restart,
-      "rolling"},
+    {{"kill", "vermillion", "kills daemons (SIGKILL, or a power loss) and starts them again", "kill"}, read_kill},
+    {{"restart", "vermillion", "stops daemons and starts them again, each once the one before is ready", "rolling"},
      read_restart},
-    {{"upgrade", "bluish-green", "switches to another version of the daemon, node by node", shows::upgrade, "upgrade"},
-     read_upgrade},
-    {{"pause", "sky-blue", "pauses daemons (SIGSTOP) and resumes them", shows::pause, "pause"},
-     without_parameters<action::Pause>},
-    {{"membership", "bluish-green", "removes a member or adds a new one, then brings the old ones back",
-      shows::membership, "membership"},
+    {{"upgrade", "bluish-green", "switches to another version of the daemon, node by node", "upgrade"}, read_upgrade},
+    {{"pause", "sky-blue", "pauses daemons (SIGSTOP) and resumes them", "pause"}, without_parameters<action::Pause>},
+    {{"membership", "bluish-green", "removes a member or adds a new one, then brings the old ones back", "membership"},
      read_membership},
-    {{"clog", "orange", "holds the traffic of a link and delivers it late", shows::clog, "clog"}, read_clog},
-    {{"swizzle_clog", "orange", "clogs nodes one after the other, and unclogs them in another order", shows::clog,
-      "clog"},
+    {{"clog", "orange", "holds the traffic of a link and delivers it late", "clog"}, read_clog},
+    {{"swizzle_clog", "orange", "clogs nodes one after the other, and unclogs them in another order", "clog"},
      read_swizzle_clog,
      false},
-    {{"packet", "yellow", "delays, loses, duplicates, reorders, corrupts packets, or limits their rate", shows::packet,
-      "packet"},
+    {{"packet", "yellow", "delays, loses, duplicates, reorders, corrupts packets, or limits their rate", "packet"},
      read_packet},
-    {{"crash_point", "vermillion", "kills a daemon just before or after its n-th file system call", shows::crash_point,
-      "crash"},
+    {{"crash_point", "vermillion", "kills a daemon just before or after its n-th file system call", "crash"},
      read_crash_point},
-    {{"clock", "reddish-purple", "jumps, skews or freezes node clocks", shows::clock_reads, "clock"}, read_clock},
-    {{"io_error", "blue", "makes file system calls fail", shows::io_error, "disk"}, read_io_error},
-    {{"fsync_error", "blue", "makes a sync fail, and drops or keeps its pages", shows::fsync_error, "disk"},
-     read_fsync_error},
-    {{"enospc", "blue", "fills the disk", shows::enospc, "disk"}, read_enospc},
-    {{"slow_disk", "blue", "slows the disk down", shows::slow_disk, "disk"}, read_slow_disk},
-    {{"bit_flip", "black", "flips bits on the disk", shows::bit_flip, "disk"}, read_bit_flip},
-    {{"truncate", "black", "truncates files", shows::truncated, "disk"}, read_truncate},
-    {{"wipe", "black", "removes the data directory of a node", shows::wipe, "wipe"}, without_parameters<action::Wipe>},
-    {{"pressure", "yellow", "limits the CPU time of nodes", shows::pressure, "pressure"}, read_pressure},
-    {{"action", "bluish-green", "sends an administrator's request, and may kill the node during it", shows::administer},
-     read_action},
-    {{"load", "black", "silences or slows the clients, or sends a burst of writes to one node", shows::load, "load"},
-     read_load},
-    {{"gate", "orange", "lets a test of the Raft suite pass, delay or lose each message between nodes", shows::gate,
-      "partition"},
+    {{"clock", "reddish-purple", "jumps, skews or freezes node clocks", "clock"}, read_clock},
+    {{"io_error", "blue", "makes file system calls fail", "disk"}, read_io_error},
+    {{"fsync_error", "blue", "makes a sync fail, and drops or keeps its pages", "disk"}, read_fsync_error},
+    {{"enospc", "blue", "fills the disk", "disk"}, read_enospc},
+    {{"slow_disk", "blue", "slows the disk down", "disk"}, read_slow_disk},
+    {{"bit_flip", "black", "flips bits on the disk", "disk"}, read_bit_flip},
+    {{"truncate", "black", "truncates files", "disk"}, read_truncate},
+    {{"wipe", "black", "removes the data directory of a node", "wipe"}, without_parameters<action::Wipe>},
+    {{"pressure", "yellow", "limits the CPU time of nodes", "pressure"}, read_pressure},
+    {{"action", "bluish-green", "sends an administrator's request, and may kill the node during it"}, read_action},
+    {{"load", "black", "silences or slows the clients, or sends a burst of writes to one node", "load"}, read_load},
+    {{"gate", "orange", "lets a test of the Raft suite pass, delay or lose each message between nodes", "partition"},
      without_parameters<action::Gate>},
 };
 static_assert(std::size(kind_rows) == std::variant_size_v<action::Any>, "every action has one row");

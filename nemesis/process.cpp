@@ -29,6 +29,21 @@ Event completion(const Event& invocation, const Fault& fault, const Result<Value
               : completion(invocation, to_value(fault), &done.error());
 }
 
+bool is_power_loss(const Fault& fault) {
+  const Value& disk = fault.parameters.get("disk");
+  return fault.kind == "kill" && disk.is_string() && disk != Value("keep");
+}
+
+// A power loss can undo nothing on a node without data. If chance has picked only such nodes, it picks again among the
+// others. The first pick stands wherever it can, so that the faults of a seed do not depend on who has written.
+Result<Fault> resolve_power_loss(const Fault& asked, const Nodes& nodes, const Nodes& with_data, Rng& rng) {
+  auto resolved = resolve(asked, nodes, {}, rng);
+  if (!resolved || with_data.empty() || asked.parameters.get("target").is_list()) return resolved;
+  const Nodes& victims = resolved.value().nodes;
+  if (std::ranges::find_first_of(victims, with_data) != victims.end()) return resolved;
+  return resolve(asked, with_data, {}, rng);
+}
+
 constexpr std::string_view start_prefix = "start-", stop_prefix = "stop-";
 
 }  // namespace
@@ -63,7 +78,9 @@ Event NemesisProcess::start(const Event& invocation, FaultPort& port) {
   const Nodes primaries = needs_primaries(asked.value()) ? port.primaries() : Nodes();
   Nodes nodes = port.nodes();
   if (is_explicit(asked.value())) std::ranges::copy(port.spares(), std::back_inserter(nodes));
-  const auto resolved = resolve(asked.value(), nodes, primaries, rng);
+  const bool seeks_data = is_power_loss(asked.value()) && !is_explicit(asked.value()) && primaries.empty();
+  const auto resolved = seeks_data ? resolve_power_loss(asked.value(), nodes, port.nodes_with_data(), rng)
+                                   : resolve(asked.value(), nodes, primaries, rng);
   if (!resolved) return refuse(resolved.error());
   const Fault& fault = resolved.value();
   if (const auto supported = port.supports(fault); !supported)

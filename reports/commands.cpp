@@ -53,6 +53,18 @@ std::string relative_if_below(const fs::path& directory, const std::string& word
   return (relative.native().starts_with('-') ? "./" : "") + relative.string();
 }
 
+// The option of `check` for the limit at which the search has stopped, if any.
+std::vector<std::string> limit_reached(const ReportInput& input) {
+  const std::string reason = stop_reason(*input.verdict);
+  if (reason == stopped_by_time && input.time_limit) {
+    std::string limit = to_text(*input.time_limit);
+    std::erase(limit, ' ');
+    return {"--time-limit", limit};
+  }
+  if (reason != stopped_by_memory || !input.memory_limit) return {};
+  return {"--memory-limit", fmt::format("{}KiB", *input.memory_limit / 1024)};
+}
+
 std::vector<NotedCommand> commands_of(const ReportInput& input) {
   std::vector<NotedCommand> list;
   const auto add = [&](const char* verb, const std::string& file, std::vector<std::string> options, std::string note) {
@@ -71,6 +83,8 @@ std::vector<NotedCommand> commands_of(const ReportInput& input) {
     meaning.insert(meaning.begin(), {"--model", input.verdict->model});
   if (leading_anomaly(input) != nullptr && !minimal_file(input).empty()) {
     add("check", minimal_file(input), meaning, "exit 1");
+  } else if (input.was_streamed) {
+    return list;
   } else if (leading_node_finding(input) != nullptr) {
     if (input.run && !input.run->nemesis.empty())
       add("shrink", input.run->directory, {"--faults"}, "finds the faults that it needs");
@@ -79,10 +93,11 @@ std::vector<NotedCommand> commands_of(const ReportInput& input) {
     const VerdictKind kind = unjudged ? VerdictKind::unknown : history_verdict(input);
     const int code = exit_code(
         OutcomeFlags{.has_finding = kind == VerdictKind::invalid, .is_undecided = kind == VerdictKind::unknown});
+    if (!unjudged && kind == VerdictKind::unknown) meaning.append_range(limit_reached(input));
     add("check", history_file(input), meaning, unjudged ? "" : fmt::format("exit {}", code));
   }
   const bool decided = !unjudged && !went_unnoticed(input) && input.verdict->kind != VerdictKind::unknown;
-  if (decided && !has_only_properties(input) && !certificate_file(input).empty())
+  if (decided && !input.was_streamed && !has_only_properties(input) && !certificate_file(input).empty())
     add("verify", history_file(input), {absolute_path(input, certificate_file(input))}, "by independent code");
   return list;
 }

@@ -6,11 +6,13 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include "checker/verdict_worth.hpp"
 #include "conclusion.hpp"
 #include "history/base/held_faults.hpp"
 #include "history/base/phrases.hpp"
+#include "history/client_names.hpp"
 #include "isolation.hpp"
 #include "pictures/chart_axis.hpp"
 #include "properties/program_properties.hpp"
@@ -139,6 +141,17 @@ std::string held_faults_text(const ReportInput& input) {
   return fmt::format("{} in all, longest while {} was overdue", to_text(total), awaited);
 }
 
+std::string client_numbers_text(const ReportInput& input, const Anomaly& anomaly) {
+  if (!input.run || input.run->concurrency == 0) return {};
+  const auto was_renumbered = [&](OperationIndex o) {
+    if (o >= input.history->operation_count()) return false;
+    const Process client = input.history->process(input.history->invoked(o));
+    return std::cmp_greater_equal(client, input.run->concurrency) && client < first_addressed_process;
+  };
+  if (std::ranges::none_of(anomaly.core, was_renumbered)) return {};
+  return fmt::format("{} at a time; one that times out continues under a higher number", input.run->concurrency);
+}
+
 bool precedes_faults(const ReportInput& input, const Anomaly& anomaly) {
   if (!input.run || input.run->nemesis.empty() || anomaly.culprit >= input.history->operation_count()) return false;
   const EventIndex answered = input.history->completed(anomaly.culprit);
@@ -174,6 +187,7 @@ std::vector<Fact> facts(const Conclusion& conclusion) {
     };
     if (may_blame_crash && std::ranges::any_of(bands, is_own_power_loss))
       std::erase_if(bands, [&](const FaultBand& band) { return !is_own_power_loss(band); });
+    add(list, "clients", client_numbers_text(input, *anomaly));
     add(list, "when", moment_of_request(input, anomaly->culprit));
     add(list, "fault",
         precedes_faults(input, *anomaly) ? "no fault had begun" : fault_phase(*input.history, bands, anomaly->culprit));
@@ -267,7 +281,7 @@ std::string minimality(const Anomaly& anomaly) {
   if (!anomaly.one_minimal && !is_about_order(anomaly)) return what + " that the proof cites";
   if (!anomaly.one_minimal) return what + " without a legal order; perhaps fewer would do";
   return anomaly.core.size() == 1 ? what + " that no order allows"
-                                  : what + "; had any one of them timed out, the others would be consistent";
+                                  : what + " that contradict each other; each is needed for that";
 }
 
 }  // namespace faultline::reports

@@ -15,6 +15,9 @@ struct Fact {
   std::string value;  // harmless, but may come from the system under test
 };
 
+// Explains why the counterexample of a run has a client 17 although the run has ten clients. Empty if it has none such.
+std::string client_numbers_text(const ReportInput& input, const Anomaly& anomaly);
+
 // The program of a live run with its release, as in "etcd 3.7.4". Versions up to 0.6 recorded none.
 std::string tested_program(const RunInfo& run);
 // How long a run held its faults back: "12.3 s, while a write of k0 was overdue". It is empty for a run without faults,

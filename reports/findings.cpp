@@ -8,6 +8,7 @@
 #include "checker/wrong_reads.hpp"
 #include "history/unreadable_reply.hpp"
 #include "reports/causes.hpp"
+#include "run/faults.hpp"
 #include "run/member_notes.hpp"
 #include "story.hpp"
 #include "words.hpp"
@@ -193,6 +194,9 @@ std::string probe_hint(const ReportInput& input) {
   if (!input.run && std::ranges::none_of(history.notes(), is_own_fault)) return {};
   // No status probe is used on a running cluster.
   if (input.run && input.run->was_running) return {};
+  // Roles would add nothing to a loss of what was not synced.
+  const auto has_undone_calls = [](const FaultBand& band) { return !band.undone.empty(); };
+  if (anomaly->name == "lost-write" && std::ranges::any_of(fault_bands(history), has_undone_calls)) return {};
   if (!caveat(input).empty() || !system_events(history, SystemEvent::Kind::status).empty()) return {};
   return "a status probe (node.status in a description) would tell the causes of missed writes apart";
 }

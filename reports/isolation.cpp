@@ -39,7 +39,7 @@ std::string levels_text(const Isolation& isolation, std::string_view state) {
   return join(named, ", ");
 }
 
-std::string steps_text(const Value& steps, std::size_t difference) {
+std::string steps_text(const Value& steps, std::size_t difference, const LongTexts& keys) {
   if (!steps.is_list()) return show(steps);
   std::vector<std::string> texts;
   for (const Value& step : steps.as_list()) {
@@ -52,8 +52,9 @@ std::string steps_text(const Value& steps, std::size_t difference) {
                                                 : show(value, 40, difference);
     // Values are small numbers too.
     const Value& key = step.as_list()[1];
-    texts.push_back(show_key(step.as_list()[0], 10) + (key.is_integer() ? " k" : " ") + show_key(key, 40) + " " +
-                    shown);
+    const auto clipped = key.is_string() || key.is_keyword() ? keys.clipped(std::string(key.as_text())) : std::nullopt;
+    const std::string name = clipped ? harmless(*clipped) : show_key(key, longest_key_shown);
+    texts.push_back(show_key(step.as_list()[0], 10) + (key.is_integer() ? " k" : " ") + name + " " + shown);
   }
   return join(texts, ", ");
 }

@@ -3,6 +3,8 @@
 
 #include <faultline/report.hpp>
 
+#include "history/difference.hpp"
+
 namespace faultline::reports {
 
 // Null: the verdict is about something else.
@@ -18,6 +20,6 @@ std::vector<LevelRow> level_rows(const Isolation& isolation);
 std::string levels_text(const Isolation& isolation, std::string_view state);
 
 // "r x [1 2], append y 3"
-std::string steps_text(const Value& steps, std::size_t difference = 0);
+std::string steps_text(const Value& steps, std::size_t difference, const LongTexts& keys);
 
 }  // namespace faultline::reports

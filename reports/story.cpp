@@ -40,10 +40,7 @@ bool has_no_clients(const ReportInput& input) { return built_in_model(input) == 
 
 // "The search stopped at the time limit (30 s; raise it with --time-limit)".
 std::string stop_text(const ReportInput& input) {
-  std::string reason = input.verdict->unfinished;
-  for (const KeyVerdict& key : input.verdict->by_key) {
-    if (key.kind == VerdictKind::unknown && reason.empty()) reason = key.reason;
-  }
+  const std::string reason = stop_reason(*input.verdict);
   const auto at_limit = [&](std::string_view name, const std::string& amount, std::string_view option) {
     const std::string remedy =
         is_of_library(input) ? fmt::format("CheckOptions::{}_limit", name) : fmt::format("it with --{}", option);
@@ -59,13 +56,20 @@ std::string stop_text(const ReportInput& input) {
   return "The search stopped (" + spoken(reason) + ")";
 }
 
+// A live run has counted them already, and also knows which were injected too late to count.
+std::uint64_t faults_with_effect(const ReportInput& input, const RunAccount& account) {
+  const auto row = std::ranges::find(input.properties, "faults", &Property::id);
+  if (row != input.properties.end()) return row->count;
+  const auto has_struck = [](const FaultAccount& fault) {
+    return !fault.band.had_no_effect && fault.band.kind != FaultKind::mark;
+  };
+  return static_cast<std::uint64_t>(std::ranges::count_if(account.faults, has_struck));
+}
+
 std::string valid_sentence(const ReportInput& input) {
   if (has_no_clients(input)) return "No invariant was violated.";
   const RunAccount account = run_account(*input.history);
-  const auto has_struck = [](const FaultAccount& fault) {
-    return !fault.band.is_idle && fault.band.kind != FaultKind::mark;
-  };
-  const auto faults = static_cast<std::uint64_t>(std::ranges::count_if(account.faults, has_struck));
+  const std::uint64_t faults = faults_with_effect(input, account);
   std::string text = "No wrong answer in " + counted(input.history->operation_count(), "operation");
   // The sentence of a deployment has its own count of keys.
   if (input.verdict->keys > 1 && !is_deployment(input)) text += " on " + counted(input.verdict->keys, "key");
@@ -76,13 +80,12 @@ std::string valid_sentence(const ReportInput& input) {
   // Without faults, the pauses in a recorded history may have any reason.
   if (account.outages.empty() || (!input.run && account.faults.empty())) return text;
   std::string outage = account.outages.front().sentence();
-  if (account.outages.size() == 1) return text + " " + outage;
-  outage[0] = 'n';
   // One that the end of the workload has cut short may have lasted longer.
   const auto may_be_longer = [](const Outage& other) { return other.is_cut_short; };
   const bool is_longest = account.outages.front().is_cut_short || std::ranges::none_of(account.outages, may_be_longer);
-  return text + (is_longest ? " In the longest outage, " : " In the longest outage that was timed to its end, ") +
-         outage;
+  if (account.outages.size() == 1 || !is_longest) return text + " " + outage;
+  outage[0] = 'n';
+  return text + " In the longest outage, " + outage;
 }
 
 // ", except that it is valid before line 17", of the first undecided key whose search came some way.
@@ -166,6 +169,14 @@ bool broke(const ReportInput& input) { return input.ending == Ending::harness_fa
 bool unchecked(const ReportInput& input) { return input.ending == Ending::not_checked_yet || !input.verdict; }
 
 }  // namespace
+
+std::string stop_reason(const Verdict& verdict) {
+  std::string reason = verdict.unfinished;
+  for (const KeyVerdict& key : verdict.by_key) {
+    if (key.kind == VerdictKind::unknown && reason.empty()) reason = key.reason;
+  }
+  return reason;
+}
 
 bool is_of_library(const ReportInput& input) {
   return input.test_command || (input.verdict && input.verdict->custom_model);
@@ -346,11 +357,12 @@ std::vector<FaultCoverage> fault_coverage(const History& history) {
   std::vector<FaultCoverage> kinds;
   std::vector<FaultyTimes> joined;
   for (const FaultBand& band : fault_bands(history)) {
-    const auto same = [&](const FaultCoverage& f) { return f.kind == band.kind_name; };
+    const std::string name = band.kind == FaultKind::kill && band.cuts_power ? "power" : band.kind_name;
+    const auto same = [&](const FaultCoverage& f) { return f.kind == name; };
     const auto at = static_cast<std::size_t>(std::find_if(kinds.begin(), kinds.end(), same) - kinds.begin());
     if (at == kinds.size() && kinds.size() == max_fault_kinds) continue;
     if (at == kinds.size()) {
-      kinds.push_back({.kind = band.kind_name, .under = {}});
+      kinds.push_back({.kind = name, .under = {}});
       joined.emplace_back();
     }
     ++kinds[at].count;

@@ -89,6 +89,8 @@ std::string reported_cause(const Finding& finding);
 std::string cause_beyond_class(const Finding& finding);
 // Says that a status probe would help, if a cluster missed a write and no role is known. Else it is empty.
 std::string probe_hint(const ReportInput& input);
+// Why the search has left the history, or its first undecided key, without a verdict. Empty if it has not.
+std::string stop_reason(const Verdict& verdict);
 // The first lines of the stack, escaped, and one that counts the rest.
 std::vector<std::string> top_of_stack(const Finding& finding, std::size_t most_lines);
 

@@ -117,7 +117,9 @@ std::string operation_text(const History& history, OperationIndex operation, boo
   const auto shown = [&](const Value& value) { return show(value, limit, difference); };
   if (mvcc::is_mvcc_operation(o)) return outside(mvcc::describe(o), limit);
   if (o.f == "txn")
-    return cut(steps_text(o.is_ok() && !o.output.is_null() ? o.output : o.input), limit) +
+    return cut(steps_text(o.is_ok() && !o.output.is_null() ? o.output : o.input, difference,
+                          long_keys_of(history, {&operation, 1})),
+               limit) +
            (o.outcome == Outcome::fail ? " failed" : "");
   std::string text = outside(o.f, 40);
   if (with_key && !o.key.is_null()) text += " " + show_key(o.key, limit);

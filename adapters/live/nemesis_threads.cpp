@@ -71,6 +71,9 @@ struct GuardedPort final : FaultPort {
   [[nodiscard]] std::vector<NodeName> spares() const override {
     return owner.is_closing() ? std::vector<NodeName>() : port.spares();
   }
+  [[nodiscard]] std::vector<NodeName> nodes_with_data() const override {
+    return owner.is_closing() ? std::vector<NodeName>() : port.nodes_with_data();
+  }
   std::vector<NodeName> primaries() override { return owner.is_closing() ? std::vector<NodeName>() : port.primaries(); }
   [[nodiscard]] Result<void> supports(const Fault& fault) const override {
     return owner.is_closing() ? Result<void>(closing()) : port.supports(fault);

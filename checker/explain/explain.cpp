@@ -244,7 +244,7 @@ class Explainer {
           .operation = item.operation, .legal = !refusal, .needs = needs(item.call), .has = states_.back(), .why = {}};
       if (refusal && difference_ > 0 && is_register() && !candidate.needs.empty()) {
         candidate.why =
-            fmt::format("{} expects {}, but finds {}{}", name_of(item), candidate.needs, candidate.has, since);
+            fmt::format("{} needs the state {}, but it is {}{}", name_of(item), candidate.needs, candidate.has, since);
       } else if (refusal) {
         candidate.why = fmt::format("{} {}{}", name_of(item), refusal->empty() ? "is not possible" : *refusal, since);
       } else {

@@ -29,7 +29,9 @@ class Teller {
       }
     }
     cited_.erase(none);
-    difference_ = first_difference(history_, std::vector<OperationIndex>(cited_.begin(), cited_.end()));
+    const std::vector<OperationIndex> cited(cited_.begin(), cited_.end());
+    difference_ = first_difference(history_, cited);
+    long_keys_ = long_keys_of(history_, cited);
     find_writers();
   }
 
@@ -95,7 +97,9 @@ class Teller {
 
   std::string key_text(Token key) const {
     const Value value = reader_.value_of(key);
-    return value.is_string() || value.is_keyword() ? escape_controls(clip(value.as_text(), 40)) : "key " + shown(key);
+    if (!value.is_string() && !value.is_keyword()) return "key " + shown(key);
+    const std::string text(value.as_text());
+    return escape_controls(long_keys_.clipped(text).value_or(clip(text, longest_key_shown)));
   }
 
   // "x = [… 4 5]"
@@ -440,6 +444,7 @@ class Teller {
   const LevelProof& proof_;
   const Refutation& wrong_;
   std::size_t difference_ = 0;  // see difference.hpp
+  LongTexts long_keys_{longest_key_shown};
   std::set<Id> cited_, introduced_;
   std::set<Token> keys_, keys_with_writers_;
   mutable std::map<Id, std::map<std::pair<Token, bool>, std::vector<Step>>> steps_;  // see steps()

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -81,6 +82,16 @@ struct FaultRecord {
   [[nodiscard]] bool was_injected() const { return start.is_complete() && start.error.empty(); }
   // Such a fault waits for the system while it starts, and may have done a part of its work before an error.
   [[nodiscard]] bool works_while_starting() const;
+  // Whether its nodes lose what they had not synced.
+  [[nodiscard]] bool cuts_power() const;
+  // The name under which results count it: that of its kind, or "power".
+  [[nodiscard]] std::string name() const { return kind == FaultKind::kill && cuts_power() ? "power" : kind_name; }
+  // Whether it was injected, and a counter of its kind shows an effect. A power loss has none on a node that has written
+  // nothing.
+  [[nodiscard]] bool took_effect() const;
+  // Whether its effect was counted. Most faults do that when they end, as a partition does with its dropped packets.
+  [[nodiscard]] bool was_measured() const;
+  [[nodiscard]] bool had_no_effect() const { return was_measured() && !took_effect(); }
   // A counter of the start and the stop together.
   [[nodiscard]] std::int64_t count(std::string_view counter) const;
   // All counters that are above zero. A list or a map of nodes counts its entries.
@@ -98,6 +109,12 @@ struct FaultRecord {
   [[nodiscard]] std::set<std::string> nodes_of_grudge() const;
   [[nodiscard]] bool connects(const std::string& a, const std::string& b) const;
 };
+
+// For a clock fault that only makes a clock run slightly fast or slow: the share by which a timer may be late, as 0.01
+// for 1 %. A drift beyond 25 % is not slight, since it can upset the ratio of a heartbeat to an election timeout.
+std::optional<double> slight_drift(const Value& clock_fault);
+// Whether a clock fault can delay a timer by more than a slight drift does. Timers follow the monotonic clock.
+bool upsets_timers(const Value& clock_fault);
 
 // In the order in which they were invoked.
 std::vector<FaultRecord> fault_records(const History& history);

@@ -65,6 +65,8 @@ struct FaultPort {
   virtual Result<Value> await_replicas() { return Value(); }
   // The further nodes that a growing membership takes in. A fault may name them, but never selects them.
   [[nodiscard]] virtual std::vector<NodeName> spares() const { return {}; }
+  // The nodes that have written data which a power loss could undo. A world that cannot tell returns all of them.
+  [[nodiscard]] virtual std::vector<NodeName> nodes_with_data() const { return nodes(); }
 };
 
 }  // namespace faultline

@@ -27,18 +27,11 @@
 
 namespace faultline {
 
-// How a counter of a fault's completions shows that it bit.
-struct Evidence {
-  std::string_view counter;  // "dropped_packets"
-  std::string_view text;     // "packets dropped"
-};
-
 // What can be done to a system, whoever asks for it.
 struct Kind {
   std::string_view name;
   std::string_view colour;  // a hint for programs that draw faults themselves; reports have a palette of their own
   std::string_view description;
-  std::span<const Evidence> evidence;
   std::string_view package = {};  // the one that draws it, or the first of several
 };
 

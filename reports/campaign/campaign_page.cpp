@@ -160,6 +160,13 @@ void write_runs_tab(HtmlWriter& html, const CampaignReport& report) {
   write_slowest_checks(html, report);
 }
 
+// The tab also lists the earlier and the known findings that did not come.
+const char* findings_tab_title(const CampaignReport& report) {
+  const bool has_leading = leading_finding(report) != nullptr;
+  if (report.findings.size() == (has_leading ? 1 : 0)) return "Not seen this time";
+  return has_leading ? "Other findings" : "Known findings";
+}
+
 }  // namespace
 
 std::string render_campaign_page(const CampaignReport& report, const CampaignExtras& extras) {
@@ -184,7 +191,7 @@ std::string render_campaign_page(const CampaignReport& report, const CampaignExt
        .verdict = headline,
        .sentence = plain_sentence(campaign_page_sentence(report, extras)),
        .tabs = {{"summary", "Summary", [&](HtmlWriter& html) { write_campaign_summary(html, report, extras); }},
-                {"findings", "Other findings", findings_tab},
+                {"findings", findings_tab_title(report), findings_tab},
                 {"runs", "Runs", [&report](HtmlWriter& html) { write_runs_tab(html, report); }},
                 {"coverage", "Coverage", [&report](HtmlWriter& html) { write_campaign_coverage(html, report); }},
                 {"configuration", "Configuration", configuration}},

@@ -204,7 +204,7 @@ class CauseNamer {
     const FaultBand* fault = burst.is_loss ? fault_behind_loss(burst) : rollback_behind(burst);
     std::string words = fault == nullptr ? "" : fault->in_words();
     const bool has_short_list = fault != nullptr && !fault->undone.empty() && fault->undone.size() <= longest_call_list;
-    if (has_short_list) words += ", which undid " + fault->undone;
+    if (has_short_list) words += ", which undid the unsynced file calls " + fault->undone;
     if (!burst.is_loss) {
       // A crash point fires at an unknown time between its start and its end.
       const WrongRead& wrong = burst.first();

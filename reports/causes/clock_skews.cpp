@@ -10,6 +10,7 @@
 #include "history/base/long_durations.hpp"
 #include "history/base/phrases.hpp"
 #include "history/notes/fault_record.hpp"
+#include "run/fault_times.hpp"
 #include "run/run_account.hpp"
 #include "story.hpp"
 #include "words.hpp"
@@ -139,7 +140,20 @@ std::vector<InjectedSkew> skews_within(const std::vector<InjectedSkew>& all, con
 bool does_outage_follow_skew(const History& history, Instant began) {
   const RunAccount account = run_account(history);
   const Outage* outage = account.write_outage_during(began, shortest_outage);
-  return outage == nullptr || !outage->fault || account.faults[*outage->fault].band.kind == FaultKind::clock;
+  if (outage == nullptr) return true;
+  if (outage->fault) return account.faults[*outage->fault].band.kind == FaultKind::clock;
+  const auto is_other_candidate = [&](const FaultAccount& fault) {
+    return is_in_force(fault, began) && can_stop_service(fault.band);
+  };
+  return !outage->follows_end && std::ranges::none_of(account.faults, is_other_candidate);
+}
+
+// When the wrong operation was invoked, if a fault that can stop a cluster was in force then. Otherwise no_time.
+Instant asked_under_other_fault(const History& history, const Anomaly& anomaly) {
+  if (anomaly.culprit >= history.operation_count()) return no_time;
+  const EventIndex invoked = history.invoked(anomaly.culprit);
+  const auto is_other = [&](const FaultBand& band) { return band.covers(invoked) && can_stop_service(band); };
+  return std::ranges::any_of(fault_bands(history), is_other) ? history.time(invoked) : no_time;
 }
 
 std::vector<InjectedSkew> skews_behind(const ReportInput& input, const std::vector<InjectedSkew>& all,
@@ -160,7 +174,11 @@ std::vector<InjectedSkew> skews_behind(const ReportInput& input, const std::vect
            skews_within(all, scope_of_anomaly(*input.history, anomaly)).empty();
   };
   if (std::ranges::any_of(input.verdict->anomalies, came_without_skew)) return {};
-  return skews_within(all, scope_of_anomaly(*input.history, *finding.anomaly));
+  std::vector<InjectedSkew> skews = skews_within(all, scope_of_anomaly(*input.history, *finding.anomaly));
+  // A skew that had ended before the wrong answer was asked for does not outrank a fault that was in force.
+  if (const Instant asked = asked_under_other_fault(*input.history, *finding.anomaly); asked != no_time)
+    std::erase_if(skews, [asked](const InjectedSkew& skew) { return skew.ended < asked; });
+  return skews;
 }
 
 std::string percent_of(double share) { return fmt::format("{:.4g} %", 100 * share); }

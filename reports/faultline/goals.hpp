@@ -14,12 +14,17 @@
 
 namespace faultline {
 
-// The option of `faultline run` that would close a gap. Each command spells it in its own way.
+// The option of `faultline run` that would close a gap, which each command spells in its own way, or else an edit.
 struct Remedy {
-  std::string option = {};     // "max-outage", or a dotted key of --set; empty if there is no remedy
+  std::string option = {};     // "max-outage", or a dotted key of --set
   std::string value = {};      // empty if the user has to choose one, or if it takes none
   std::string condition = {};  // "if it is meant to have none"
   bool is_key = false;         // The user gives it in a campaign file.
+  std::string edit = {};       // of the description: "add `digest` to [node] status"
+
+  [[nodiscard]] bool exists() const { return !option.empty() || !edit.empty(); }
+  // "add --max-outage". Empty if it does not exist.
+  [[nodiscard]] std::string text() const;
   friend bool operator==(const Remedy&, const Remedy&) = default;
 };
 // What follows the words for the gap: "; add --set nemesis.clock.clock=mono". Empty if there is no remedy.

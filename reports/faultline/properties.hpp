@@ -40,9 +40,10 @@ struct Property {
   std::vector<TestGoal> gaps = {};         // the parts of it that were not tested
   std::vector<std::string> excused = {};   // the failures that a fault excuses
 
-  Duration limit = {};    // of the failover, if one was checked
-  bool is_known = false;  // all its findings are
-  Remedy remedy = {};     // of `lack`
+  Duration limit = {};                // of a timed check. If that has held, `slowest` is within it.
+  bool is_known = false;              // all its findings are
+  Remedy remedy = {};                 // of `lack`
+  bool is_slowest_cut_short = false;  // so the true time is longer
 
   [[nodiscard]] State state() const;
   // Whether it makes a result unknown that has no findings, or only known ones.

@@ -202,6 +202,7 @@ struct ReportInput {
   std::optional<std::string> test_command = {};
   std::map<std::string, KnownBug> known_bugs = {};  // that its anomalies match, by their causes
   std::string index_page = {};  // of the campaign, hunt or suite that holds the run, relative to the run's directory
+  bool was_streamed = false;    // The history came from a pipe, so no command can read it again.
 };
 
 // 0 valid, 1 violation, 2 unknown, 3 harness failure, 130 interrupted.

@@ -20,6 +20,7 @@ h2 .more{font-weight:400}
 h3{font-size:13px;font-weight:650;margin:14px 0 4px}
 code,.mono,.cmd,.op-text{font-family:ui-monospace,SFMono-Regular,Menlo,Consolas,"DejaVu Sans Mono","Liberation Mono",monospace;font-size:.92em}
 bdi{unicode-bidi:isolate}
+bdi,.sentence,svg text{white-space-collapse:preserve}
 a{color:inherit}
 :focus-visible{outline:2px solid var(--focus);outline-offset:2px}
 .bad{--tone:var(--bad)}.good{--tone:var(--good)}.unknown{--tone:var(--unknown)}.broken{--tone:var(--broken)}

@@ -1,12 +1,14 @@
 #include "page_data.hpp"
 
 #include <algorithm>
+#include <span>
 #include <string>
 #include <unordered_map>
 #include <vector>
 
 #include "byte_column.hpp"
 #include "gzip_base64.hpp"
+#include "history/difference.hpp"
 #include "page_header.hpp"
 #include "page_selection.hpp"
 #include "words.hpp"
@@ -58,6 +60,15 @@ class ValueCoder {
  public:
   explicit ValueCoder(std::size_t keys) : last_(keys) {}
 
+  // Each operation is looked at before the first is added.
+  void look_at(const Operation& o) {
+    for (const Value* value : {&o.input, &o.output}) {
+      for (const Value& part : o.f == "cas" && value->is_pair() ? value->as_list() : std::span(value, 1)) {
+        if (may_be_long(part)) long_texts_.add(part.to_string());
+      }
+    }
+  }
+
   void add(const Operation& o, std::uint32_t key_id) {
     const bool takes_input = !o.input.is_null() && o.f != "read";
     const bool cas = o.f == "cas";
@@ -72,6 +83,13 @@ class ValueCoder {
   [[nodiscard]] const std::vector<std::string>& texts() const { return texts_.list(); }
 
  private:
+  static bool may_be_long(const Value& value) { return !value.is_null() && !value.is_integer(); }
+
+  [[nodiscard]] std::string shown(const Value& value) const {
+    const std::string text = value.to_string();
+    return long_texts_.clipped(text).value_or(cut(text, text_limit));
+  }
+
   void code(const Value& value, std::uint32_t key_id, bool cas, ByteColumn& column, ByteColumn& second) {
     if (value.is_null()) return column.number(nothing << 2 | special_tag);
     if (is_small(value)) {
@@ -87,9 +105,8 @@ class ValueCoder {
       last_[key_id] = to;
       return;
     }
-    std::string text = cas && value.is_pair()
-                           ? show(value.as_list()[0], text_limit) + "→" + show(value.as_list()[1], text_limit)
-                           : show(value, text_limit);
+    std::string text =
+        cas && value.is_pair() ? shown(value.as_list()[0]) + "→" + shown(value.as_list()[1]) : shown(value);
     const std::uint64_t index = texts_.add(std::move(text));
     column.number(index == 0 ? left_out << 2 | special_tag : (index - 1) << 2 | text_tag);
   }
@@ -97,6 +114,7 @@ class ValueCoder {
   std::vector<std::int64_t> last_;
   ValueColumns columns_;
   Texts texts_;
+  LongTexts long_texts_{text_limit};
 };
 
 class PageData {
@@ -163,6 +181,9 @@ class PageData {
   }
 
   void collect_operations() {
+    for (OperationIndex o = 0; o < history_.operation_count(); ++o) {
+      if (selection_.carried[o]) values_.look_at(history_.operation(o));
+    }
     std::vector<Process> last_process;
     for (OperationIndex o = 0; o < history_.operation_count(); ++o) {
       if (!selection_.carried[o]) continue;

@@ -228,6 +228,22 @@ std::vector<RunChart::Gap> chart_outages(const RunAccount& account, const ChartA
   return gaps;
 }
 
+// The run heals its faults then, and waits for the requests that hang.
+std::optional<std::pair<double, double>> time_after_workload(const ReportInput& input, const ChartAxis& axis) {
+  constexpr double least_share = 0.05;
+  const History& history = *input.history;
+  Instant end = input.online ? input.online->stopped : no_time;
+  for (const EventIndex note : history.notes()) {
+    const bool is_healing = history.functions()[history.function(note)] == "heal-all";
+    if (is_healing && history.type(note) == EventType::invoke) end = history.time(note);
+  }
+  if (end == no_time || !axis.has_times()) return std::nullopt;
+  auto next = static_cast<OperationIndex>(history.operation_count());
+  while (next > 0 && history.time(history.invoked(next - 1)) > end) --next;
+  const double from = axis.at(end), to = next == history.operation_count() ? 1 : axis.at(history.invoked(next));
+  return to - from < least_share ? std::nullopt : std::optional(std::pair(from, to));
+}
+
 std::optional<double> place_of_finding(const Conclusion& conclusion, const ChartAxis& axis) {
   const ReportInput& input = conclusion.input;
   if (tone(input) != Tone::bad) return std::nullopt;
@@ -269,6 +285,7 @@ std::optional<RunChart> run_chart(const Conclusion& conclusion, const RunAccount
   if (chart.lanes.empty() && chart.skews.empty() && history.operation_count() < fewest_operations) return std::nullopt;
   add_operations(chart, history, axis);
   chart.outages = chart_outages(account, axis);
+  chart.idle = time_after_workload(input, axis);
   chart.finding = place_of_finding(conclusion, axis);
   return chart;
 }

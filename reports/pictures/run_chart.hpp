@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <faultline/report.hpp>
@@ -68,7 +69,9 @@ struct RunChart {
   std::vector<std::uint32_t> successes;  // in each bin; empty if the history has no operations
   std::vector<Gap> outages;              // the longest first
   std::vector<Dot> latencies;            // of dots that would lie on each other, only one
-  std::optional<double> finding;         // when the leading finding happened
+  // From the end of the workload to the final reads, if that is long enough to look like an outage.
+  std::optional<std::pair<double, double>> idle;
+  std::optional<double> finding;  // when the leading finding happened
 };
 
 // The outages that a page tells of, the longest first. Reads and writes that stop together count as one, that of the writes.

@@ -47,6 +47,7 @@ pointer-events:none;unicode-bidi:isolate}
 .run-chart .removed{fill:var(--page);stroke:var(--cut)}
 .run-chart .skew{stroke:var(--fault);stroke-width:2;stroke-linejoin:round}
 .run-chart .successes{fill:var(--bar)}
+.run-chart .idle{fill:var(--faint)}
 .run-chart .outage{fill:var(--amber)}
 .run-chart .on-outage{fill:var(--open)}
 .run-chart .dots-ok{stroke:var(--bar);stroke-width:2;stroke-linecap:round;opacity:.7}
@@ -59,6 +60,7 @@ pointer-events:none;unicode-bidi:isolate}
 .run-chart i.leader{background:var(--disc)}
 .run-chart i.hit{background:var(--fault-fill);border:1px solid var(--fault)}
 .run-chart i.not-serving{background:var(--open-fill);border:1px dashed var(--open)}
+.run-chart i.idle{background:var(--faint)}
 .run-chart i.outage{background:var(--amber);height:4px;border-radius:0}
 .run-chart i.dots-ok{background:var(--bar);width:3px;height:3px;opacity:1}
 .run-chart i.dots-failed{background:var(--fail);width:5px;height:5px;border-radius:0}
@@ -264,6 +266,7 @@ class RunChartPainter {
       const double top_rate = highest * column_count / chart_.seconds, rate = round_number_below(top_rate);
       draw_level(rate_text(rate), y_ - tallest * rate / top_rate);
     }
+    if (chart_.idle) draw_idle_time(chart_.idle->first, chart_.idle->second, y_ - tallest);
     std::vector<double> heights(counts.size());
     std::string steps;
     for (std::size_t column = 0; column < counts.size(); ++column) {
@@ -280,6 +283,15 @@ class RunChartPainter {
     for (const RunChart::Gap& outage : chart_.outages | std::views::take(most_outage_labels))
       label_outage(outage, heights, y_ - tallest - 11);
     y_ += 12;
+  }
+
+  void draw_idle_time(double from, double to, double top) {
+    const double left = plot_.x(from), right = plot_.x(to);
+    canvas_.box("idle", {left, top, right, y_}, "The workload has ended. No request is sent until the final reads.");
+    for (const char* label : {"the workload has ended: no requests", "no requests"}) {
+      const bool fits = label_width(label) <= right - left;
+      if (fits && canvas_.try_label({label, (left + right) / 2, top + 12, "quiet", Anchor::middle})) return;
+    }
   }
 
   // The length stands in the gap between the columns if it fits there, and otherwise above them. Where reads went on,
@@ -393,6 +405,7 @@ void write_chart_legend(HtmlWriter& html, const RunChart& chart) {
   if (has_span(chart, is_fault_span)) entry("hit", chart.fault_noun);
   if (has_span(chart, [](const Span& span) { return span.look == Span::Look::not_serving; }))
     entry("not-serving", "the member did not serve requests");
+  if (chart.idle && !chart.successes.empty()) entry("idle", "no requests were sent");
   if (!chart.outages.empty())
     entry("outage", chart.outages.size() > most_outage_labels ? "outage; the longest is labelled" : "outage");
   for (const DotStyle& style : dot_styles) {

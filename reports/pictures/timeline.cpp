@@ -218,7 +218,11 @@ class Layout {
       text += ", began " + to_text(elapsed(first_, begin(o))) + " after the first operation shown";
       if (ends(o)) text += ", took " + to_text(elapsed(begin(o), end(o)));
     }
-    if (const std::uint32_t line = history_.line(history_.invoked(o)); line > 0) text += fmt::format(", line {}", line);
+    // A sentence cites the line of its completion.
+    const std::uint32_t first = history_.line(history_.invoked(o));
+    const std::uint32_t last = history_.completed(o) == none ? first : history_.line(history_.completed(o));
+    if (first > 0)
+      text += last == first ? fmt::format(", line {}", first) : fmt::format(", lines {} and {}", first, last);
     return context_.contains(o) ? text + "; context: checked as if it might have happened at any time after it began"
                                 : text;
   }

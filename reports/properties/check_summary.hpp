@@ -9,9 +9,9 @@
 
 namespace faultline::reports {
 
-// A line for each check that was not tested, and one that counts the rest:
+// Of a result that is no pass: a line for each check that was not tested, and one that counts the rest.
 //
-//   – Replicas hold the same data  not tested: add `digest` to [node] status
+//   – Replicas hold the same data  not tested: too few sound nodes answered
 //   ✓ 9 checks passed; --verbose lists them
 //
 // A reason that `sentence` has given is left out. Beside a finding, what was not tested is only counted too.

@@ -16,26 +16,27 @@ namespace {
 
 struct PropertyWord {
   std::string_view name, meaning;
+  std::string_view subject;  // as in "not tested: failover"
 };
 
 constexpr auto usual_claims = std::to_array<PropertyWord>({
-    {"consistency", "Operations are consistent"},
-    {"durability", "No acknowledged write is lost"},
-    {"failover", "A majority fails over"},
-    {"recovery", "The cluster serves again after faults"},
-    {"outage", "No outage is too long"},
-    {"crashes", "No node crashes"},
-    {"catch-up", "Followers catch up with the leader"},
-    {"replicas", "Replicas hold the same data"},
-    {"voters", "The cluster has all its voters"},
-    {"raft", "Terms only rise, with one leader each"},
-    {"messages", "Messages keep Raft's rules"},
-    {"assertions", "The system's own checks pass"},
-    {"episodes", "The fault sequences are played to the end"},
-    {"faults", "The faults take effect"},
-    {"operations", "The clients get answers"},
-    {"observation", "The whole system is observed"},
-    {"runs", "The runs reach a verdict"},
+    {"consistency", "Operations are consistent", "consistency"},
+    {"durability", "No acknowledged write is lost", "lost writes"},
+    {"failover", "A majority fails over", "failover"},
+    {"recovery", "The cluster serves again after faults", "recovery"},
+    {"outage", "No outage is too long", "outages"},
+    {"crashes", "No node crashes", "crashes"},
+    {"catch-up", "Followers catch up with the leader", "lagging followers"},
+    {"replicas", "Replicas hold the same data", "diverging replicas"},
+    {"voters", "The cluster has all its voters", "the voters"},
+    {"raft", "Terms only rise, with one leader each", "elections"},
+    {"messages", "Messages keep Raft's rules", "the messages between nodes"},
+    {"assertions", "The system's own checks pass", "the system's own checks"},
+    {"episodes", "The fault sequences are played to the end", "fault sequences"},
+    {"faults", "The faults take effect", "faults"},
+    {"operations", "The clients get answers", "operations"},
+    {"observation", "The whole system is observed", "the final state"},
+    {"runs", "The runs reach a verdict", "runs"},
 });
 
 }  // namespace
@@ -67,6 +68,11 @@ Property usual_property(std::string_view id) {
   return {.id = name, .claim = row == usual_claims.end() ? "There is no finding " + name : std::string(row->meaning)};
 }
 
+std::string reports::subject_of(const Property& property) {
+  const auto* const row = std::ranges::find(usual_claims, property.id, &PropertyWord::name);
+  return row == usual_claims.end() ? "“" + outside(property.claim) + "”" : std::string(row->subject);
+}
+
 void add_property(std::vector<Property>& sum, const Property& property) {
   const auto is_same = [&](const Property& one) { return one.id == property.id && one.claim == property.claim; };
   const auto same = std::ranges::find_if(sum, is_same);
@@ -78,9 +84,6 @@ void add_property(std::vector<Property>& sum, const Property& property) {
   if (same->count == 0) {
     same->unit = property.unit;
     same->evidence = property.evidence;
-  } else if (property.id == "failover" || property.id == "recovery") {
-    // Their words explain the slowest time.
-    if (property.slowest > same->slowest) same->evidence = property.evidence;
   } else if (property.count > 0 && same->evidence != property.evidence) {
     // Words that are true of one run are no evidence for all.
     same->evidence.clear();
@@ -93,6 +96,7 @@ void add_property(std::vector<Property>& sum, const Property& property) {
   same->is_required = same->is_required || property.is_required;
   same->count += property.count;
   same->attempts += property.attempts;
+  if (property.slowest > same->slowest) same->is_slowest_cut_short = property.is_slowest_cut_short;
   same->slowest = std::max(same->slowest, property.slowest);
   if (same->limit == Duration()) same->limit = property.limit;
 }

@@ -13,21 +13,23 @@
 namespace faultline::reports {
 namespace {
 
-// "92 of 93 times; slowest 900 ms"
+// "92 of 92 times; slowest 900 ms"
 std::string property_evidence(const Property& property) {
   if (property.id == "outage")
     return "longest " + to_text(property.slowest) + (property.evidence.empty() ? "" : "; " + spoken(property.evidence));
+  // The other attempts of a timed check have not failed, as "92 of 93" would suggest.
+  const bool is_timed = property.id == "failover" || property.id == "recovery";
+  const std::uint64_t left_out =
+      is_timed && property.attempts > property.count ? property.attempts - property.count : 0;
   std::string text;
   if (!property.unit.empty()) {
-    text = counted(std::max(property.count, property.attempts), outside(property.unit));
-    if (property.attempts > 0) text = grouped(property.count) + " of " + text;
+    text = counted(std::max(property.count, property.attempts) - left_out, outside(property.unit));
+    if (property.attempts > 0 && left_out == 0) text = grouped(property.count) + " of " + text;
   }
-  // The words of a timed check explain its slowest time.
-  const bool is_timed = property.id == "failover" || property.id == "recovery";
-  if (!is_timed && !property.evidence.empty()) text += (text.empty() ? "" : " ") + spoken(property.evidence);
-  if (property.slowest > Duration()) text += "; slowest " + to_text(property.slowest);
-  if (is_timed && !property.evidence.empty()) text += ", " + spoken(property.evidence);
-  if (is_timed && property.count < property.attempts) text += "; the others were cut short";
+  if (!property.evidence.empty()) text += (text.empty() ? "" : " ") + spoken(property.evidence);
+  if (property.slowest > Duration())
+    text += fmt::format("; slowest {}{}", property.is_slowest_cut_short ? "at least " : "", to_text(property.slowest));
+  if (left_out > 0) text += fmt::format("; {} more not counted, because of other faults or load", grouped(left_out));
   return text;
 }
 

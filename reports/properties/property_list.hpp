@@ -31,6 +31,8 @@ struct PropertyMark {
   std::string_view glyph, tone;
 };
 PropertyMark mark_of(const Property& property);
+// A word or two for what it tests: "failover". It is escaped.
+std::string subject_of(const Property& property);
 // What stands beside its claim, line by line: the findings, the evidence, what was not tested, and what was excused.
 std::vector<std::string> property_details(const Property& property);
 

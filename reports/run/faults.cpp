@@ -128,7 +128,7 @@ std::string fault_target(const FaultRecord& fault) {
 }
 
 FaultBand band_of(const FaultRecord& fault) {
-  const Value &disk = fault.parameter("disk"), &links = fault.parameter("links"), &action = fault.parameter("name");
+  const Value &links = fault.parameter("links"), &action = fault.parameter("name");
   FaultBand band{.kind = fault.kind,
                  .kind_name = outside(fault.kind_name, 40),
                  .target = fault_target(fault),
@@ -136,7 +136,7 @@ FaultBand band_of(const FaultRecord& fault) {
                  .to = fault.stop.invoked,
                  .applied = fault.start.is_complete() ? fault.start.completed : fault.start.invoked,
                  .hits_leader = fault.found_leader(),
-                 .cuts_power = disk.is_string() && disk != Value("keep"),
+                 .cuts_power = fault.cuts_power(),
                  .is_idle = fault.never_fired(),
                  .amount = fault_amount(fault),
                  .is_inbound = links.is_list() && !links.as_list().empty()};
@@ -149,6 +149,8 @@ FaultBand band_of(const FaultRecord& fault) {
   // A node is cut off only from others that are not.
   if (band.cut == Cut::some_links || band.affected == fault.cluster) band.links = links_in_words(cut_links(fault));
   band.was_unread = fault.stop.done.get("unread").is_list() && fault.count("clock_reads") == 0;
+  band.had_no_effect = fault.had_no_effect();
+  band.upsets_timers = fault.kind == FaultKind::clock && upsets_timers(fault.resolved);
   band.holds_syncs = fault.kind == FaultKind::kill && !fault.parameter("hold").is_null();
   band.has_undone_entries = fault.count("undone_entries") > 0;
   band.undone_at = fault.stop.is_complete() ? fault.stop.completed : fault.stop.invoked;

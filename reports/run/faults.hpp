@@ -41,13 +41,16 @@ struct FaultBand {
   bool has_undone_entries = false;  // it undid the creation, renaming or removal of a file
   EventIndex undone_at = none;      // by then its end had taken effect
   Cut cut = Cut::some_links;
-  std::string links = {};    // "the link between n2 and n3 was cut"; empty if a partition is told by its victims
-  bool was_unread = false;   // a skew of a clock that no node read until it ended
-  bool holds_syncs = false;  // a power loss before which the node ran for a while without completing a sync
+  std::string links = {};      // "the link between n2 and n3 was cut"; empty if a partition is told by its victims
+  bool was_unread = false;     // a skew of a clock that no node read until it ended
+  bool had_no_effect = false;  // by its own counters
+  bool upsets_timers = false;  // a change of the monotonic clock that is more than a slight drift
+  bool holds_syncs = false;    // a power loss before which the node ran for a while without completing a sync
 
   [[nodiscard]] std::string name() const {
     return cuts_power && !is_idle ? "power loss" : action.empty() ? kind_name : action;
   }
+  [[nodiscard]] bool covers(EventIndex event) const { return from <= event && (to == none || event < to); }
   [[nodiscard]] std::string label() const;         // "power loss n1, 2 pages lost"
   [[nodiscard]] std::string in_words() const;      // "the leader n1 lost power"
   [[nodiscard]] std::string end_in_words() const;  // "n1 was restarted"

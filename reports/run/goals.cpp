@@ -54,20 +54,22 @@ std::string most_frequent_error(const History& history, std::size_t function, bo
 
 }  // namespace
 
-std::string remedy_text(const Remedy& remedy) {
-  if (remedy.option.empty()) return {};
-  const bool is_dotted = remedy.option.contains('.');
-  std::string text = remedy.condition.empty() ? "; " : "; " + remedy.condition + ", ";
-  if (remedy.is_key) {
-    const std::string value = remedy.value.empty() ? "" : " = " + to_json(Value(remedy.value));
-    text += fmt::format("set `{}{}{}` in the target's table", is_dotted ? "set." : "", remedy.option, value);
+std::string Remedy::text() const {
+  if (option.empty()) return reports::outside(edit);
+  const bool is_dotted = option.contains('.');
+  std::string words = condition.empty() ? "" : condition + ", ";
+  if (is_key) {
+    const std::string assigned = value.empty() ? "" : " = " + to_json(Value(value));
+    words += fmt::format("set `{}{}{}` in the target's table", is_dotted ? "set." : "", option, assigned);
   } else if (is_dotted) {
-    text += fmt::format("add --set {}={}", remedy.option, remedy.value);
+    words += fmt::format("add --set {}={}", option, value);
   } else {
-    text += "add --" + remedy.option + (remedy.value.empty() ? "" : " " + remedy.value);
+    words += "add --" + option + (value.empty() ? "" : " " + value);
   }
-  return reports::outside(text);
+  return reports::outside(words);
 }
+
+std::string remedy_text(const Remedy& remedy) { return remedy.exists() ? "; " + remedy.text() : ""; }
 
 std::string gap_text(const TestGoal& goal) {
   const std::string scope = goal.scope.empty() ? "" : " in " + reports::outside(goal.scope);

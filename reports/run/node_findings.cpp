@@ -41,15 +41,18 @@ std::string node_list(const std::vector<std::string>& nodes) {
   return text.empty() ? "a node" : reports::outside(text);
 }
 
-// The last fault that had begun by then on one of these nodes; else the last of all.
+// The last fault that was in force then, or else the last that had begun. The last on one of these nodes is added.
 std::string fault_before(const History& history, const std::vector<reports::FaultBand>& bands,
                          const SystemEvent& event) {
   const reports::FaultBand *last = nullptr, *last_here = nullptr;
   const std::vector<std::string> nodes = event.outlier.empty() ? event.nodes : std::vector{event.outlier};
+  const auto is_in_force = [&](const reports::FaultBand& band) {
+    return band.to == none || history.time(band.to) > event.time;
+  };
   for (const reports::FaultBand& band : bands) {
     if (history.time(band.from) == no_time || history.time(band.from) > event.time) break;
     if (band.is_idle || history.time(band.start()) > event.time) continue;
-    last = &band;
+    if (last == nullptr || is_in_force(band) || !is_in_force(*last)) last = &band;
     if (std::ranges::any_of(nodes, [&](const std::string& node) { return band.affected.contains(node); }))
       last_here = &band;
   }
@@ -63,7 +66,8 @@ std::string fault_before(const History& history, const std::vector<reports::Faul
 std::string cause_of_outage(const History& history, const SystemEvent& event) {
   const reports::RunAccount account = reports::run_account(history);
   const reports::Outage* outage = account.write_outage_during(event.time, event.waited);
-  if (outage == nullptr || !outage->fault) return {};
+  if (outage == nullptr) return {};
+  if (!outage->fault) return outage->others.empty() ? "" : "cause not known; before it, " + outage->others;
   const reports::FaultAccount& fault = account.faults[*outage->fault];
   const Duration delay = reports::between(outage->follows_end ? fault.to : fault.from, outage->from);
   return (delay > Duration() ? to_text(delay) : "just") + " after " + outage->cause;

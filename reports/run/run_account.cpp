@@ -5,22 +5,18 @@
 #include <algorithm>
 #include <iterator>
 #include <ranges>
-#include <set>
 #include <span>
-#include <tuple>
 #include <utility>
 
 #include <faultline/system_event.hpp>
 
-#include "history/base/phrases.hpp"
+#include "fault_times.hpp"
+#include "outage_causes.hpp"
 #include "probed_waits.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {
 namespace {
-
-// No more faults than this are in force at once, except in a file that was made to be slow.
-constexpr std::size_t most_overlapping_faults = 256;
 
 Instant time_of_event(const History& history, EventIndex event) {
   return event == none ? no_time : history.time(event);
@@ -33,154 +29,39 @@ std::vector<FaultAccount> timed_faults(const History& history) {
   return faults;
 }
 
-// The indices of the last faults that had begun by then, the latest first.
-auto faults_begun_by(std::span<const FaultAccount> faults, Instant time) {
-  const auto end =
-      static_cast<std::size_t>(std::ranges::upper_bound(faults, time, {}, &FaultAccount::from) - faults.begin());
-  return std::views::iota(end - std::min(end, most_overlapping_faults), end) | std::views::reverse;
-}
-
-bool is_in_force(const FaultAccount& fault, Instant time) {
-  return fault.from <= time && (fault.to == no_time || time <= fault.to);
-}
-
-bool takes_node_away(const FaultBand& band) {
-  const bool splits_cluster = band.kind == FaultKind::partition && band.cut != Cut::some_links;
-  return splits_cluster || band.kind == FaultKind::kill || band.kind == FaultKind::pause ||
-         band.kind == FaultKind::wipe;
-}
-
-// The nodes that other faults than `own` took away for more than a moment of that time.
-std::set<std::string> others_away(std::span<const FaultAccount> faults, const FaultAccount& own, Instant from,
-                                  Duration length) {
+// Whether another fault than `own` took a further node away for more than a moment of that time.
+bool lacks_other_node(std::span<const FaultAccount> faults, const FaultAccount& own, Duration length) {
   constexpr Duration moment = std::chrono::milliseconds(100);
-  std::set<std::string> nodes;
-  for (const std::size_t index : faults_begun_by(faults, from + length)) {
+  const Instant until = own.from + length;
+  return std::ranges::any_of(faults_begun_by(faults, until), [&](std::size_t index) {
     const FaultAccount& other = faults[index];
-    const Instant end = other.to == no_time ? from + length : std::min(other.to, from + length);
-    if (takes_node_away(other.band) && between(std::max(other.from, from), end) > moment)
-      std::ranges::set_difference(other.band.affected, own.band.affected, std::inserter(nodes, nodes.end()));
-  }
-  return nodes;
+    const Instant end = other.to == no_time ? until : std::min(other.to, until);
+    return takes_node_away(other.band) && between(std::max(other.from, own.from), end) > moment &&
+           !std::ranges::includes(own.band.affected, other.band.affected);
+  });
 }
 
 // --- outages ---
 
-// What a fault has to do with an outage. A later one is the likelier cause.
-enum class Involvement : std::uint8_t { none, in_force, node_returned, just_ended, just_began, holds_leader };
-
-// A request that was sent this long before a fault may be the first that it hits.
-constexpr Duration in_flight = std::chrono::milliseconds(100);
-
-// A skew, or a change of the load, stops no correct cluster.
-bool can_stop_service(const FaultBand& band) {
-  return !band.is_idle && band.kind != FaultKind::clock && band.kind != FaultKind::load;
-}
-
-// Whether the fault has hit the last leader that was elected before that time.
-bool has_hit_leader(const FaultAccount& fault, std::span<const Leadership> leaders, Instant time) {
-  const auto next = std::ranges::upper_bound(leaders, time, {}, &Leadership::from);
-  return next != leaders.begin() && fault.band.affected.contains(std::prev(next)->node);
-}
-
-// REQUIRES: the fault had begun by then.
-Involvement involvement_of(const FaultAccount& fault, const Outage& outage, std::span<const Leadership> leaders) {
-  constexpr Duration just_before = std::chrono::seconds(1);
-  // A node that returns with a higher term deposes the leader only once it has reconnected.
-  constexpr Duration reconnection = std::chrono::seconds(5);
-  if (fault.band.is_idle || fault.band.was_unread || fault.from == no_time) return Involvement::none;
-  const bool has_ended = fault.to != no_time && between(fault.to, outage.from) >= -in_flight;
-  const bool is_of_leader = has_hit_leader(fault, leaders, outage.from);
-  if (between(fault.from, outage.from) < just_before) {
-    const bool holds_leader = (is_of_leader || fault.band.hits_leader) && can_stop_service(fault.band) && !has_ended;
-    return holds_leader ? Involvement::holds_leader : Involvement::just_began;
-  }
-  if (!has_ended) {
-    if (is_of_leader && takes_node_away(fault.band)) return Involvement::holds_leader;
-    return can_stop_service(fault.band) ? Involvement::in_force : Involvement::none;
-  }
-  const Duration since_end = between(fault.to, outage.from);
-  if (since_end < just_before) return Involvement::just_ended;
-  return takes_node_away(fault.band) && since_end < reconnection ? Involvement::node_returned : Involvement::none;
-}
-
-// A change before the outage counts most, then a fault that can explain it, and then its timing.
-auto likelihood_of(const FaultBand& band, Involvement involvement) {
-  return std::tuple(std::min(involvement, Involvement::just_ended), can_stop_service(band), involvement,
-                    takes_node_away(band));
-}
-
-// The faults other than its cause that were in force when it began.
-std::string other_faults_in_words(std::span<const FaultAccount> faults, const Outage& outage) {
-  constexpr std::size_t most_named = 2;
-  const FaultAccount no_cause;
-  const FaultAccount& cause = outage.fault ? faults[*outage.fault] : no_cause;
-  const Instant begun = outage.from + std::min(in_flight, outage.lasted);
-  const auto earlier = std::span(faults.begin(), std::ranges::upper_bound(faults, begun, {}, &FaultAccount::from));
-  std::vector<std::string> parts;
-  if (const auto away = others_away(earlier, cause, outage.from, outage.lasted); !away.empty())
-    parts.push_back(node_names(away) + (away.size() == 1 ? " was" : " were") + " away too");
-  std::set<std::string> skewed;
-  for (const std::size_t index : faults_begun_by(faults, begun)) {
-    const FaultBand& band = faults[index].band;
-    if (&faults[index] == &cause || !is_in_force(faults[index], begun)) continue;
-    if (band.kind == FaultKind::clock && !band.was_unread) skewed.insert(band.affected.begin(), band.affected.end());
-    const bool is_named = takes_node_away(band) && !std::ranges::includes(cause.band.affected, band.affected);
-    const bool is_news = can_stop_service(band) && !is_named && band.kind != cause.band.kind;
-    if (is_news && parts.size() < most_named) parts.push_back(band.in_words());
-  }
-  if (skewed.size() == 1) parts.push_back("the clock of " + node_names(skewed) + " was skewed");
-  if (skewed.size() > 1) parts.push_back("the clocks of " + node_names(skewed) + " were skewed");
-  return join(parts, ", and ");
-}
-
-// Leaders are sampled, so a new one may be seen a little after its first write.
-bool has_election(const Outage& outage, std::span<const Leadership> leaders) {
-  constexpr Duration sampling = std::chrono::milliseconds(500);
-  const auto next = std::ranges::upper_bound(leaders, outage.from, {}, &Leadership::from);
-  return next != leaders.begin() && next != leaders.end() && between(outage.end(), next->from) < sampling;
-}
-
-void add_cause(Outage& outage, const RunAccount& account) {
-  const std::span<const FaultAccount> faults = account.faults;
-  Involvement likeliest = Involvement::none;
-  for (const std::size_t index : faults_begun_by(faults, outage.from + std::min(in_flight, outage.lasted))) {
-    const Involvement involvement = involvement_of(faults[index], outage, account.leaders);
-    if (involvement == Involvement::none) continue;
-    if (outage.fault) {
-      const auto order =
-          likelihood_of(faults[index].band, involvement) <=> likelihood_of(faults[*outage.fault].band, likeliest);
-      // Of those that hold the leader, the first counts, and otherwise the last.
-      if (std::is_lt(order) || (std::is_eq(order) && involvement != Involvement::holds_leader)) continue;
-    }
-    likeliest = involvement;
-    outage.fault = index;
-  }
-  outage.follows_end = likeliest == Involvement::just_ended || likeliest == Involvement::node_returned;
-  if (outage.fault) {
-    const FaultBand& cause = faults[*outage.fault].band;
-    outage.cause = outage.follows_end ? cause.end_in_words() : cause.in_words();
-  } else if (has_election(outage, account.leaders)) {
-    outage.cause = "an election began";
-  }
-  if (!outage.cause.empty()) outage.others = other_faults_in_words(faults, outage);
-}
-
-std::vector<Outage> outages_in(const RequestWaits& waits, bool of_reads, const RunAccount& account) {
+std::vector<Outage> outages_in(const RequestWaits& waits, bool of_reads, const OutageCauses& causes) {
   std::vector<Outage> outages;
-  for (const RequestWait& wait : waits.unusual) add_cause(outages.emplace_back(Outage{wait, of_reads}), account);
+  outages.reserve(waits.unusual.size());
+  for (const RequestWait& wait : waits.unusual) outages.push_back(causes.explain(wait, of_reads));
   std::ranges::stable_sort(outages, std::greater(), &Outage::lasted);
   return outages;
 }
 
-void add_outages(RunAccount& account, const RequestWaits& of_writes, const RequestWaits& of_reads) {
+void add_outages(RunAccount& account, const History& history, const RequestWaits& of_writes,
+                 const RequestWaits& of_reads) {
   account.longest_write_wait = of_writes.longest;
-  account.outages = outages_in(of_writes, false, account);
+  if (of_writes.unusual.empty() && of_reads.unusual.empty()) return;
+  const OutageCauses causes(history, account);
+  account.outages = outages_in(of_writes, false, causes);
   for (const Outage& outage : account.outages) {
-    if (outage.fault && !outage.follows_end && !account.faults[*outage.fault].write_outage)
+    if (outage.fault && !account.faults[*outage.fault].write_outage)
       account.faults[*outage.fault].write_outage = outage;
   }
-  std::ranges::move(outages_in(of_reads, true, account), std::back_inserter(account.outages));
+  std::ranges::move(outages_in(of_reads, true, causes), std::back_inserter(account.outages));
   // Of two that are about as long, that of writes comes first.
   std::ranges::stable_sort(account.outages, std::greater(),
                            [](const Outage& one) { return one.lasted / (one.of_reads ? 11 : 10); });
@@ -340,14 +221,13 @@ void add_failovers(RunAccount& account, const History& history, const Successful
     // may have elected another leader in one of them.
     const bool may_have_kept_leader = account.leaders.empty() && !waits.unusual.empty() && took < interruption;
     const bool is_timed = took && were_clients_waiting(waits, fault.from, *took);
-    const bool lacked_other_node = took && !others_away(account.faults, fault, fault.from, *took).empty();
+    const bool lacked_other_node = took && lacks_other_node(account.faults, fault, *took);
     // A successor that keeps the clients waiting until the fault is undone has not taken over.
     const Instant undone = account.faults[*last].to;
     const bool needed_healing = is_timed && !lacked_other_node && undone != no_time && fault.from + *took > undone &&
                                 elected > fault.from && between(elected, undone) > longest_silence;
     if (may_have_kept_leader || needed_healing || std::exchange(fault.has_failed_over, true)) return;
     if (is_timed) fault.failover = took;
-    fault.lacked_other_node = lacked_other_node;
   };
   const std::vector<Leadership>& leaders = account.leaders;
   if (!leaders.empty() && std::ranges::count(leaders, "", &Leadership::node) == 0) {
@@ -371,9 +251,9 @@ void add_failovers(RunAccount& account, const History& history, const Successful
 }
 
 void add_recoveries(RunAccount& account, const History& history, const SuccessfulWrites& writes) {
-  std::map<Instant, Instant> setbacks;
+  std::map<Instant, const Outage*> setbacks;
   for (const Outage& outage : account.outages) {
-    if (!outage.of_reads && outage.follows_end) setbacks[outage.from] = outage.end();
+    if (!outage.of_reads && outage.follows_end) setbacks[outage.from] = &outage;
   }
   EventIndex healed = 0, undone = 0;
   const auto add = [&](Instant next_fault) {
@@ -384,9 +264,10 @@ void add_recoveries(RunAccount& account, const History& history, const Successfu
     const Instant asked = writes.first_sent_after(recovery.healed);
     recovery.took = between(between(recovery.healed, asked) > longest_silence ? asked : recovery.healed, success);
     // A cluster may serve for a moment, and stop when the node that returns reconnects.
-    for (const auto& [from, end] : std::ranges::subrange(setbacks.lower_bound(recovery.healed), setbacks.end())) {
+    for (const auto& [from, outage] : std::ranges::subrange(setbacks.lower_bound(recovery.healed), setbacks.end())) {
       if (from > next_fault) break;
-      recovery.took = std::max(*recovery.took, between(recovery.healed, std::min(end, next_fault)));
+      recovery.took = std::max(*recovery.took, between(recovery.healed, std::min(outage->end(), next_fault)));
+      recovery.is_cut_short = outage->is_cut_short || outage->end() > next_fault;
     }
   };
   for (const FaultAccount& fault : account.faults) {
@@ -427,8 +308,9 @@ std::string Outage::length() const { return (is_cut_short ? "at least " : "") + 
 
 std::string Outage::sentence() const {
   const std::string text = fmt::format("No {} succeeded for {}", of_reads ? "read" : "write", length());
-  if (cause.empty()) return text + ".";
-  return fmt::format("{} after {}{}{}.", text, cause, others.empty() ? "" : ", and ", others);
+  if (fault) return fmt::format("{} after {}{}{}.", text, cause, others.empty() ? "" : ", while ", others);
+  return fmt::format("{}{}.{}", text, has_election ? " during an election" : "",
+                     others.empty() ? "" : " Its cause is not known; before it, " + others + ".");
 }
 
 const Outage* RunAccount::write_outage_during(Instant from, Duration length) const {
@@ -445,7 +327,7 @@ RunAccount run_account(const History& history) {
   const Requests requests = requests_in(history);
   auto [of_reads, of_writes] = waits_by_kind(history, requests);
   of_writes = with_probed_time(history, std::move(of_writes));
-  add_outages(account, of_writes, of_reads);
+  add_outages(account, history, of_writes, of_reads);
   if (account.faults.empty()) return account;
   const SuccessfulWrites writes(history, requests.writes);
   add_failovers(account, history, writes, of_writes);
@@ -458,10 +340,11 @@ std::map<std::string, std::vector<Outage>> outages_by_node(const History& histor
   for (const OperationIndex write : requests_in(history).writes) writes[node_text(history, write)].push_back(write);
   writes.erase("");
   const RunAccount account{.leaders = sampled_leaderships(history), .faults = timed_faults(history)};
+  const OutageCauses causes(history, account);
   std::map<std::string, std::vector<Outage>> by_node;
   for (const auto& [node, own] : writes) {
     std::vector<Outage> outages =
-        outages_in(with_probed_time(history, waits_of(history, own, std::chrono::seconds(1))), false, account);
+        outages_in(with_probed_time(history, waits_of(history, own, std::chrono::seconds(1))), false, causes);
     if (!outages.empty()) by_node[node] = std::move(outages);
   }
   return by_node;

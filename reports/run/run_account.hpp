@@ -20,11 +20,13 @@ namespace faultline::reports {
 struct Outage : RequestWait {
   bool of_reads = false;
 
-  // What preceded it. No fault that began after the outage is named.
-  std::optional<std::size_t> fault = {};  // the index of the likeliest cause in RunAccount::faults
-  std::string cause = {};                 // "the leader n1 was cut off", "n1 was restarted"; empty if nothing is known
-  bool follows_end = false;               // it began after that fault had ended
-  std::string others = {};  // the other faults in force: "n3 was away too, and the clock of n1 was skewed"
+  // No fault that began after the outage is named. See outage_causes.hpp.
+  std::optional<std::size_t> fault = {};  // the index of its cause in RunAccount::faults, if the evidence shows one
+  std::string cause = {};                 // "the leader n1 was cut off", "n1 was restarted"
+  bool follows_end = false;               // it began after the end of that fault, or of one that may be its cause
+  // With a cause, the other faults in force: "n3 was down". Without one, all that preceded it: "n3 was restarted".
+  std::string others = {};
+  bool has_election = false;  // set only if it has no cause
 
   // "2.1 s", "at least 2.1 s"
   [[nodiscard]] std::string length() const;
@@ -36,13 +38,12 @@ struct FaultAccount {
   FaultBand band;
   Instant from = no_time;
   Instant to = no_time;                     // no_time: it was in force until the end, or the history has no times
-  std::optional<Outage> write_outage = {};  // the longest that began while it was in force
+  std::optional<Outage> write_outage = {};  // the longest that it has caused
   bool has_changed_leader = false;          // a new leader was seen while it was in force
   // It hit the leader, and another node took over while it was in force. No limit need have applied.
   bool has_failed_over = false;
   // From the fault to the success of a write that was sent after it. It is absent if the clients had not been writing.
   std::optional<Duration> failover = {};
-  bool lacked_other_node = false;  // another fault took a node away for a part of that time
 };
 
 // The time from the end of the last fault in force to the success of a write that was sent afterwards, or to the end of
@@ -50,6 +51,7 @@ struct FaultAccount {
 struct Recovery {
   Instant healed{};
   std::optional<Duration> took = {};  // absent if the next fault came first, or if the clients had stopped writing
+  bool is_cut_short = false;          // The next fault, or the end of the workload, came in the middle of that outage.
 };
 
 struct RunAccount {

@@ -116,7 +116,7 @@ void write_candidates(HtmlWriter& html, const History& history, const Anomaly& a
   html.open("div", {{"class", "table"}}).open("table", {{"class", "candidates"}});
   html.element("caption", {},
                any_legal ? "Next candidates: none leads to a legal order" : "Next candidates: none is legal");
-  html.column_heads({"operation, and why not", "expects", "finds"});
+  html.column_heads({"operation, and why not", "needs the state", "the state is"});
   for (const Candidate& candidate : anomaly.candidates) {
     if (candidate.operation >= history.operation_count()) continue;
     const std::string stuck = candidate.operation == anomaly.culprit ? " stuck" : "";

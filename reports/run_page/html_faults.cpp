@@ -32,14 +32,25 @@ std::string as_row_title(std::string words) {
   return words;
 }
 
+// What a row adds to the name of an outage's cause, or says in its place.
+std::string remark_on(const Outage& outage, bool names_cause) {
+  if (!outage.fault) {
+    const std::string election = outage.has_election ? "During an election. " : "";
+    return election + (outage.others.empty() ? "" : "Its cause is not known; before it, " + outage.others);
+  }
+  if (!names_cause) return outage.others.empty() ? "" : "While " + outage.others;
+  return "After " + outage.cause + (outage.others.empty() ? "" : ", while " + outage.others);
+}
+
 FaultTableRow row_of_fault(const FaultAccount& fault, const RequestWait& longest_wait) {
   FaultTableRow row{as_row_title(fault.band.in_words()), fault.from};
+  if (fault.band.had_no_effect) row.remark = "It had no effect";
   if (fault.band.to == none) row.lasted = "to the end";
   if (fault.from != no_time && fault.to > fault.from) row.lasted = to_text(between(fault.from, fault.to));
   if (fault.write_outage) {
     row.outage = fault.write_outage->lasted;
     row.writes_stopped = fault.write_outage->length();
-    row.remark = fault.write_outage->others;
+    row.remark = remark_on(*fault.write_outage, fault.write_outage->cause != fault.band.in_words());
   } else if (fault.failover && fault.failover < shortest_outage) {
     row.outage = *fault.failover;
     row.writes_stopped = to_text(*fault.failover);
@@ -55,7 +66,7 @@ FaultTableRow row_of_outage(const Outage& outage) {
   FaultTableRow row{.what = "No write succeeded", .began = outage.from, .outage = outage.lasted};
   if (outage.of_reads) row.what = "No read succeeded";
   (outage.of_reads ? row.lasted : row.writes_stopped) = outage.length();
-  if (!outage.cause.empty()) row.remark = "After " + outage.cause;
+  row.remark = remark_on(outage, /*names_cause=*/true);
   return row;
 }
 

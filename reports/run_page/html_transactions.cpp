@@ -2,6 +2,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
+#include <vector>
 
 #include "history/difference.hpp"
 #include "html/html_parts.hpp"
@@ -11,13 +13,18 @@
 namespace faultline::reports {
 namespace {
 
-constexpr std::size_t most_transactions = 12;
+constexpr std::size_t most_transactions = 48;
 
 // One row for each transaction. Edges that lead down run left of the times, those that lead up right of them: a cycle looks like one.
 class CyclePicture {
  public:
   CyclePicture(HtmlWriter& html, const History& history, const Anomaly& anomaly, double width)
-      : html_(html), history_(history), anomaly_(anomaly), width_(width), gutter_(width < 500 ? 62 : 110) {
+      : html_(html),
+        history_(history),
+        anomaly_(anomaly),
+        width_(width),
+        gutter_(width < 500 ? 62 : 110),
+        keys_(long_keys_of(history, anomaly.core)) {
     if (!anomaly.cycles.empty()) edges_ = anomaly.cycles.front();
     const auto add = [&](OperationIndex txn) {
       if (txn != none && rows_.size() < most_transactions && std::ranges::count(rows_, txn) == 0) rows_.push_back(txn);
@@ -41,7 +48,7 @@ class CyclePicture {
                        {"role", "img"},
                        {"aria-label", spoken(anomaly_.sentence)}});
     for (const OperationIndex txn : rows_) draw_row(txn);
-    for (std::size_t i = 0; i < edges_.size(); ++i) draw_edge(edges_[i].edge, i + 1);
+    draw_edges();
     path("axis", fmt::format("M{} {}H{}", gutter_, bottom, width_ - gutter_));
     const std::int64_t began = history_.time(first_).time_since_epoch().count(),
                        ended = history_.time(last_).time_since_epoch().count();
@@ -83,7 +90,7 @@ class CyclePicture {
     const auto room = static_cast<std::size_t>((width_ - 2 * gutter_) / character);
     const std::string node = node_text(history_, txn),
                       steps = steps_text(operation.is_ok() ? operation.output : operation.input,
-                                         first_difference(history_, anomaly_.core));
+                                         first_difference(history_, anomaly_.core), keys_);
     const char* fate = operation.is_ok() ? "" : operation.is_open() ? " · outcome unknown" : " · failed";
     html_
         .open("g", {{"class", txn == anomaly_.culprit ? "bad"
@@ -107,27 +114,53 @@ class CyclePicture {
         .close("g");
   }
 
-  void draw_edge(const Dependency& edge, std::size_t number) {
-    // What is known and was not read is drawn to the reader.
-    const OperationIndex target = edge.to == none ? edge.via : edge.to;
-    if (std::ranges::count(rows_, edge.from) == 0 || std::ranges::count(rows_, target) == 0) return;
-    const bool leads_down = y_of(edge.from) < y_of(target);
-    const double out = leads_down ? -1 : 1, from = y_of(edge.from) - 4 * out, to = y_of(target) + 4 * out;
-    const double x = (leads_down ? gutter_ : width_ - gutter_) + 5 * out,
+  // Of a cycle that is too long to draw, one arrow stands for the rest, so that the picture is a cycle too.
+  void draw_edges() {
+    for (std::size_t i = 0; i < edges_.size(); ++i) {
+      const Dependency& edge = edges_[i].edge;
+      // What is known and was not read is drawn to the reader.
+      const OperationIndex target = edge.to == none ? edge.via : edge.to;
+      if (!std::ranges::contains(rows_, edge.from)) continue;
+      if (std::ranges::contains(rows_, target)) {
+        draw_arrow(edge.from, target, fmt::format("{} {}", i + 1, name_of(edge.kind)));
+      } else if (edges_.size() > most_transactions) {
+        return draw_arrow(edge.from, edges_.front().edge.from, fmt::format("{} more", edges_.size() - i));
+      }
+    }
+  }
+
+  static std::string_view name_of(Dependency::Kind kind) {
+    if (kind == Dependency::real_time) return "time";
+    return kind == Dependency::session ? "then" : to_string(kind);
+  }
+
+  void draw_arrow(OperationIndex source, OperationIndex target, const std::string& label) {
+    const double out = y_of(source) < y_of(target) ? -1 : 1, from = y_of(source) - 4 * out, to = y_of(target) + 4 * out;
+    const double x = (out < 0 ? gutter_ : width_ - gutter_) + 5 * out,
                  bend = x + out * gutter_ * std::min(0.8, 0.3 + std::abs(to - from) / row_height / 8);
     path("gap", fmt::format("M{0:.0f} {1}C{2:.0f} {1} {2:.0f} {3} {0:.0f} {3}m{4} -4l{5} 4l{4} 4", x, from, bend, to,
                             7 * out, -7 * out));
-    const std::string_view kind = edge.kind == Dependency::real_time ? "time"
-                                  : edge.kind == Dependency::session ? "then"
-                                                                     : to_string(edge.kind);
-    text("gap-label", x + out * std::max(26.0, 0.75 * std::abs(bend - x)), (from + to) / 2 + 4,
-         fmt::format("{} {}", number, kind), "middle");
+    text("gap-label", x + out * std::max(26.0, 0.75 * std::abs(bend - x)), free_height(out, (from + to) / 2 + 4), label,
+         "middle");
+  }
+
+  // Two edges on one side may have the same middle, as in a long fork.
+  double free_height(double side, double wanted) {
+    constexpr double line = 16;
+    const auto is_taken = [&](const auto& other) {
+      return other.first == side && std::abs(other.second - wanted) < line;
+    };
+    while (std::ranges::any_of(labels_, is_taken)) wanted += line;
+    labels_.emplace_back(side, wanted);
+    return wanted;
   }
 
   HtmlWriter& html_;
   const History& history_;
   const Anomaly& anomaly_;
   const double width_, gutter_;
+  const LongTexts keys_;
+  std::vector<std::pair<double, double>> labels_;  // of the edges: the side, and the height
   std::span<const ToldDependency> edges_;
   std::vector<OperationIndex> rows_;
   EventIndex first_ = 0, last_ = 0;
@@ -136,7 +169,7 @@ class CyclePicture {
 
 void write_edges(HtmlWriter& html, std::span<const ToldDependency> cycle) {
   html.open("div", {{"class", "table"}}).open("table").column_heads({"order", "because"}, /*is_numbered=*/true);
-  for (std::size_t i = 0; i < std::min(cycle.size(), 4 * most_transactions); ++i) {
+  for (std::size_t i = 0; i < std::min(cycle.size(), most_transactions); ++i) {
     const Dependency& edge = cycle[i].edge;
     html.open("tr")
         .open("td", {{"class", "n"}})

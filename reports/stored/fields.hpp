@@ -50,6 +50,7 @@ void list_fields(auto& io, Remedy& remedy) {
   io("option", remedy.option);
   io.if_set("value", remedy.value);
   io.if_set("condition", remedy.condition);
+  io.if_set("edit", remedy.edit);
 }
 
 void list_fields(auto& io, TestGoal& goal) {
@@ -73,6 +74,7 @@ void list_fields(auto& io, Property& property) {
   io("count", property.count);
   io("attempts", property.attempts);
   io.if_set("slowest", property.slowest);
+  io.if_set("slowest_cut_short", property.is_slowest_cut_short);
   io.if_set("limit", property.limit);
   io.if_set("unit", property.unit);
   io.if_set("evidence", property.evidence);

@@ -18,11 +18,21 @@ constexpr std::string_view passed_in_corner = "passed, but covers only a corner 
 
 struct TopicCounts {
   std::string_view topic;
-  std::size_t applying = 0, passed = 0, failed = 0;
+  std::size_t applying = 0, passed = 0, failed = 0, known = 0, left_out = 0;
 
+  // "Replication: 1 failed, 4 passed (5 cases left out), 1 not tested"
   [[nodiscard]] MarkedLine line() const {
-    if (passed == applying) return {"✓", fmt::format("{} {}", topic, passed)};
-    return {failed > 0 ? "✗" : "–", fmt::format("{} {} of {}", topic, passed, applying)};
+    std::vector<std::string> parts;
+    const auto add = [&parts](std::size_t count, const std::string& words) {
+      if (count > 0) parts.push_back(fmt::format("{} {}", count, words));
+    };
+    add(failed, "failed");
+    add(known, "known to fail");
+    add(passed, left_out == 0 ? "passed" : "passed (" + left_out_text(left_out) + ")");
+    add(applying - failed - known - passed, "not tested");
+    const std::string text = fmt::format("{}: {}", topic, join(parts, ", "));
+    if (failed > 0) return {"✗", text};
+    return {passed == applying ? "✓" : "–", text};
   }
 };
 
@@ -71,6 +81,8 @@ std::vector<MarkedLine> topic_lines(const SuiteReport& report) {
     ++topics.back().applying;
     topics.back().passed += test.state() == SuiteState::passed ? 1 : 0;
     topics.back().failed += test.state() == SuiteState::failed ? 1 : 0;
+    topics.back().known += test.state() == SuiteState::known ? 1 : 0;
+    topics.back().left_out += test.cases_left_out();
   }
   std::vector<MarkedLine> lines;
   lines.reserve(topics.size());

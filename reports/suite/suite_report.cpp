@@ -15,6 +15,10 @@
 namespace faultline::reports {
 namespace {
 
+bool is_left_out(const SuiteVariant& variant) {
+  return variant.state != SuiteState::inapplicable && (variant.state != SuiteState::passed || !variant.detail.empty());
+}
+
 std::size_t variants_in_state(const SuiteTest& test, SuiteState state) {
   return static_cast<std::size_t>(std::ranges::count(test.variants, state, &SuiteVariant::state));
 }
@@ -46,13 +50,11 @@ const SuiteVariant* variant_with_unmet_situation(const SuiteTest& test) {
   return nullptr;
 }
 
-// " (2 not played in full)"; empty if each test that passed is complete.
+// " (2 cases left out)"; empty if each test that passed is complete.
 std::string in_part_text(const SuiteReport& report) {
-  const auto is_partial = [](const SuiteTest& test) {
-    return test.state() == SuiteState::passed && !test.is_complete();
-  };
-  const auto partial = std::ranges::count_if(report.tests, is_partial);
-  return partial == 0 ? "" : fmt::format(" ({} not played in full)", partial);
+  std::size_t cases = 0;
+  for (const SuiteTest& test : report.tests) cases += test.cases_left_out();
+  return cases == 0 ? "" : " (" + left_out_text(cases) + ")";
 }
 
 std::string lost_variants_text(const SuiteReport& report) {
@@ -155,15 +157,20 @@ std::string SuiteTest::note() const {
   if (state() == SuiteState::failed && !leading_variant().detail.empty()) return leading_variant().detail;
   if (state() <= SuiteState::known)
     return fmt::format("{}:{}{}", name, leading_variant().name, state() == SuiteState::known ? ", known" : "");
-  if (state() == SuiteState::passed) return is_complete() ? "" : "not played in full";
+  if (state() == SuiteState::passed) return left_out_text(cases_left_out());
   return fmt::format("{}: {}", words_of(state()).text, spoken(why_untested()));
 }
 
+std::size_t SuiteTest::cases_left_out() const {
+  if (state() != SuiteState::passed || is_complete()) return 0;
+  // A test that has played only a corner of its rule lacks the main case, even if that does not apply.
+  return std::max<std::size_t>(static_cast<std::size_t>(std::ranges::count_if(variants, is_left_out)), 1);
+}
+
+std::string left_out_text(std::size_t cases) { return cases == 0 ? "" : counted(cases, "case") + " left out"; }
+
 bool SuiteTest::is_complete() const {
-  if (leading_variant().is_minor) return false;
-  return std::ranges::all_of(variants, [](const SuiteVariant& variant) {
-    return variant.state == SuiteState::inapplicable || (variant.state == SuiteState::passed && variant.detail.empty());
-  });
+  return !leading_variant().is_minor && std::ranges::none_of(variants, is_left_out);
 }
 
 std::vector<RefusedTest> SuiteReport::refused() const {

@@ -87,12 +87,17 @@ struct SuiteTest {
   [[nodiscard]] bool lacks_only_situation() const;
   // That situation, or else the reason of the leading variant. REQUIRES: it has neither passed nor failed.
   [[nodiscard]] std::string why_untested() const;
-  // What stands beside its title: "not played in full", "not tested: n1 did not win", or the variant that failed. It is empty
+  // What stands beside its title: "2 cases left out", "not tested: n1 did not win", or the variant that failed. It is empty
   // for a test that has passed in full.
   [[nodiscard]] std::string note() const;
   // Whether each variant that applies has passed, with all of its settings, and not all of them are minor.
   [[nodiscard]] bool is_complete() const;
+  // Its variants that apply and have not passed with all of their settings. Zero unless it has passed.
+  [[nodiscard]] std::size_t cases_left_out() const;
 };
+
+// "2 cases left out"; empty for none.
+std::string left_out_text(std::size_t cases);
 
 // A variant with one choice of settings, which --failed plays first.
 struct SuiteFailure {
@@ -182,7 +187,7 @@ struct SuiteReport {
   [[nodiscard]] std::vector<std::string> caveats() const;
   // "Next, play the whole suite: faultline suite --system mykv"; empty unless --failed has passed.
   [[nodiscard]] std::string next_step() const;
-  // "41 of 45 tests passed (2 not played in full)", of those that apply.
+  // "41 of 45 tests passed (2 cases left out)", of those that apply.
   [[nodiscard]] std::string passed_text() const;
   // "24 passed, 1 failed, 3 not tested, 6 do not apply"
   [[nodiscard]] std::string counts_text() const;

@@ -103,7 +103,7 @@ JunitResult junit_result(const SuiteReport& report, const SuiteTest& test) {
   std::vector<std::string> lines = unplayed_lines(report, test);
   if (test.state() == SuiteState::known) lines.insert(lines.begin(), test_line(report, test).text);
   if (test.state() != SuiteState::passed) return {JunitResult::Kind::skipped, "", join(lines, "; ")};
-  lines.insert(lines.begin(), test.is_complete() ? "passed" : "passed, but not played in full");
+  lines.insert(lines.begin(), test.is_complete() ? "passed" : "passed; " + left_out_text(test.cases_left_out()));
   return {.text = join(lines, "\n")};
 }
 

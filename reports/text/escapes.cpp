@@ -28,7 +28,9 @@ std::string prose(std::string_view text) {
     const bool link = (text[i] == ':' && text.substr(i).starts_with("://")) ||
                       (text[i] == '.' && i >= 3 && text.substr(i - 3, 3) == "www");
     if (link || active.find(text[i]) != std::string_view::npos) out += '\\';
-    out += text[i];
+    // Markdown would collapse a run of spaces, and two values may differ in nothing else.
+    const bool follows_space = text[i] == ' ' && i > 0 && text[i - 1] == ' ';
+    out += follows_space ? "&nbsp;" : text.substr(i, 1);
   }
   return out;
 }

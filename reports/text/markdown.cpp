@@ -48,7 +48,8 @@ std::string prefix_table(const History& history, const Anomaly& anomaly) {
   }
   if (anomaly.candidates.empty()) return text;
   text +=
-      "\nNext candidates, none of which leads to a legal order:\n\n| | operation | expects | finds | why "
+      "\nNext candidates, none of which leads to a legal order:\n\n| | operation | needs the state | the state is | "
+      "why "
       "|\n|---|---|---|---|---|\n";
   for (const Candidate& candidate : anomaly.candidates) {
     text += fmt::format("| {} | {} | {} | {} | {} |\n", candidate.legal ? "?" : "✗",

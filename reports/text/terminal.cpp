@@ -11,10 +11,12 @@
 #include "facts.hpp"
 #include "history/base/phrases.hpp"
 #include "isolation.hpp"
+#include "pass_lines.hpp"
 #include "properties/check_summary.hpp"
 #include "properties/deployment_words.hpp"
 #include "properties/property_list.hpp"
 #include "run/experience.hpp"
+#include "run/faults.hpp"
 #include "run/goal_list.hpp"
 #include "story.hpp"
 #include "words.hpp"
@@ -98,24 +100,26 @@ std::string cause_lines(const Finding& finding, const Painter& paint) {
   return text;
 }
 
-// What a deployment's command did to the cluster. Its row also has the releases before and after.
-std::string effect_of(const ReportInput& input) {
-  const auto row = std::ranges::find(input.properties, "effect", &Property::id);
-  if (row != input.properties.end()) return row->count > 0 ? outside(row->evidence, 1000) : "";
-  return input.run ? outside(input.run->remarks.effect, 1000) : "";
+// What the reader of a wrong answer needs to know: the fault that was in force, and what its numbers refer to.
+std::string setting_lines(const ReportInput& input, const Anomaly& anomaly, const Painter& paint) {
+  const History& history = *input.history;
+  if (anomaly.culprit >= history.operation_count()) return {};
+  std::vector<FaultBand> in_force = fault_bands(history);
+  std::erase_if(in_force, [&](const FaultBand& band) { return !band.covers(history.invoked(anomaly.culprit)); });
+  const std::string when =
+      precedes_faults(input, anomaly) ? "no fault had begun" : fault_phase(history, in_force, anomaly.culprit);
+  std::string text = when.empty() ? "" : paint.dim("when:") + " " + when + "\n";
+  if (const std::string clients = client_numbers_text(input, anomaly); !clients.empty())
+    text += paint.dim("clients:") + " " + clients + "\n";
+  if (input.run && !input.run->directory.empty() && history.line(history.invoked(anomaly.culprit)) > 0)
+    text += paint.dim("history:") + " " + outside(history_file(input), 1000) + " has the cited lines\n";
+  return text;
 }
 
-}  // namespace
-
-std::string render_terminal(const Conclusion& conclusion, const TerminalStyle& style) {
+std::string finding_details(const Conclusion& conclusion, const Painter& paint) {
   const ReportInput& input = conclusion.input;
-  const Painter paint(tone(input), style);
   const std::vector<Finding>& found = conclusion.findings;
-  std::string text =
-      paint.bold(conclusion.headline) + (found.empty() ? about(input) : about(found.front(), input)) + "\n";
-  const std::string& sentence = conclusion.sentence;
-  text += sentence + "\n";
-  const std::vector<Property>& properties = conclusion.checks;
+  std::string text;
   for (const std::string& gap : gap_lines_without_properties(input))
     text += paint.dim("not tested:") + " " + gap + "\n";
   for (const auto& [label, part] : qualifications(input))
@@ -144,23 +148,30 @@ std::string render_terminal(const Conclusion& conclusion, const TerminalStyle& s
       text +=
           paint.dim("when:") + " " + when + (finding->fault_before.empty() ? "" : ", " + finding->fault_before) + "\n";
     text += paint.dim("history:") + " " + history_words(input) + "\n";
-  } else if (!found.empty() && found.front().anomaly != nullptr && precedes_faults(input, *found.front().anomaly)) {
-    text += paint.dim("when:") + " no fault had begun\n";
+  } else if (!found.empty() && found.front().anomaly != nullptr) {
+    text += setting_lines(input, *found.front().anomaly, paint);
   }
-  text += style.verbose ? properties_for_terminal(properties) : checks_for_terminal(properties, sentence);
+  return text;
+}
+
+std::string run_details(const Conclusion& conclusion, const Painter& paint, bool is_verbose) {
+  const ReportInput& input = conclusion.input;
+  const std::vector<Property>& properties = conclusion.checks;
+  std::string text =
+      is_verbose ? properties_for_terminal(properties) : checks_for_terminal(properties, conclusion.sentence);
   if (const std::string held = held_faults_text(input); !held.empty())
     text += "  – The faults were held back for " + held + "\n";
   if (properties.empty()) {
     for (const std::string& excuse : excused_failures(*input.history)) text += paint.dim(excused_label) + excuse + "\n";
   }
-  if (const std::string effect = effect_of(input); !effect.empty() && (properties.empty() || !style.verbose))
+  if (const std::string effect = effect_of(input); !effect.empty() && (properties.empty() || !is_verbose))
     text += paint.dim("effect:") + " " + effect + "\n";
   const RunRemarks remarks = input.run ? input.run->remarks : RunRemarks();
   const auto add_remark = [&](const char* label, const std::string& remark) {
     if (!remark.empty()) text += paint.dim(label) + " " + outside(remark, 1000) + "\n";
   };
   // The rows that were not tested are hidden beside a finding, and this one may explain it.
-  if (!found.empty()) add_remark("quorum:", remarks.quorum);
+  if (!conclusion.findings.empty()) add_remark("quorum:", remarks.quorum);
   if (const std::string program = input.run ? tested_program(*input.run) : ""; !program.empty())
     text += paint.dim("system:") + " " + program + "\n";
   text += paint.dim("operations:") + " " + outcomes_text(*input.history) + "\n";
@@ -169,11 +180,28 @@ std::string render_terminal(const Conclusion& conclusion, const TerminalStyle& s
   add_remark("warning:", remarks.warning);
   add_remark("keys of other runs:", remarks.keys_of_other_runs);
   if (!counters(input).empty()) text += paint.dim("exercised:") + " " + counters_text(input) + "\n";
+  return text;
+}
+
+}  // namespace
+
+std::string render_terminal(const Conclusion& conclusion, const TerminalStyle& style) {
+  const ReportInput& input = conclusion.input;
+  const Painter paint(tone(input), style);
+  const std::vector<Finding>& found = conclusion.findings;
+  std::string text =
+      paint.bold(conclusion.headline) + (found.empty() ? about(input) : about(found.front(), input)) + "\n";
+  text += conclusion.sentence + "\n";
+  if (tone(input) == Tone::good && !style.verbose) {
+    for (const LabelledLine& line : pass_lines(conclusion)) text += paint.dim(line.label) + " " + line.text + "\n";
+  } else {
+    text += finding_details(conclusion, paint) + run_details(conclusion, paint, style.verbose);
+  }
   const std::string page = report_file(input);
   const std::vector<CommandLine>& repeating = conclusion.commands.lines;
   if (!page.empty() || !input.unwritten.empty()) {
     text += paint.dim("report:") + " " + (page.empty() ? "not written" : outside(page)) + "\n";
-  } else if (!repeating.empty() && !input.test_command) {
+  } else if (!is_of_library(input)) {
     text += paint.dim("report:") + " none; --report FILE.html writes one\n";
   }
   if (!repeating.empty()) text += paint.dim("repro:") + "  " + repeating.front().line + "\n";

@@ -65,7 +65,7 @@ await test('long values are shown where they differ, and the state cites the wri
   () => reading(pageOf('long', staleRead(document('old'), document('new'))), async page => {
     assert.match(await page.innerText('.sentence'), /read …[^…]*old.* write …[^…]*new/);
     assert.match((await texts(page, 'svg.wide g.bad text')).join(), /old/);
-    assert.match(await page.innerText('.candidates .why'), /expects …[^…]*old.* finds …[^…]*new.*\(line 4\)$/);
+    assert.match(await page.innerText('.candidates .why'), /needs the state …[^…]*old.* it is …[^…]*new.*\(line 4\)$/);
   }));
 
 await test('so are the long values of transactions, with their true size', () => reading(pageOf('long-txn', [
@@ -128,6 +128,80 @@ await test('serve lists a checked history at any depth, opens its page, and wrap
     assert.equal(await page.innerText('h1'), '✗ Not linearizable');
   } finally {
     await context.close();
+    site.kill('SIGINT');
+  }
+});
+
+await test('values that differ only in spaces, or far from their start, look different', async () => {
+  await reading(pageOf('spaces', staleRead('a b', 'a  b')), async page => {
+    assert.match(await page.locator('#contradiction').innerText(), /"a b".*"a {2}b"/);
+  });
+  const start = 'x'.repeat(130);
+  await reading(pageOf('long-values', staleRead(`${start}-v1`, `${start}-v2`)), async page => {
+    await page.click('.tabs a[href="#history"]');
+    await page.waitForSelector('#history .op-text');
+    const endings = (await texts(page, '#history .op-text')).map(text => text.slice(-3));
+    assert.deepEqual(endings, ['v1"', 'v2"', 'v1"']);
+  });
+});
+
+await test('a tooltip has the line that the sentence cites', async () => {
+  await reading(pageOf('lines', staleRead(1, 2)), async page => {
+    assert.match(await page.locator('#contradiction').innerText(), /read 1 \(line 6\)/);
+    assert.ok((await texts(page, 'svg title')).some(title => /read → 1.*lines 5 and 6/.test(title)));
+  });
+});
+
+// Each transaction misses the append of the next, so all are needed. They overlap, and so does each with the last.
+const ring = keys => keys.map((key, i) => {
+  const appended = ['append', keys.at(i - 1), 1];
+  return [i, 100 + i, i, 'txn', [['r', key, null], appended], [['r', key, []], appended]];
+});
+
+await test('long keys that begin alike are shown where they differ', async () => {
+  const keys = ['current', 'savings'].map(name => `accounts/3f2b8c1e-7a4d-4e9b-b6a1-0c5d2e8f9a10/${name}`);
+  await reading(pageOf('long-keys', ring(keys)), async page => {
+    assert.match(await page.locator('#contradiction').innerText(), /\/current.*\/savings/);
+    assert.match((await texts(page, 'svg.wide .label')).join(), /\/current.*\/savings/);
+  });
+});
+
+for (const [length, rows, arrows] of [[15, 15, 15], [60, 48, 48]]) {
+  await test(`a cycle of ${length} transactions is drawn closed`, async () => {
+    await reading(pageOf(`cycle-${length}`, ring(Array.from({length}, (_, i) => `k${i}`))), async page => {
+      assert.equal(await page.locator('svg.wide [data-op]').count(), rows);
+      assert.equal(await page.locator('svg.wide .gap').count(), arrows);
+    });
+  });
+}
+
+await test('the labels of a long fork do not overprint', async () => {
+  const append = key => [['append', key, 1]], asks = [['r', 'x', null], ['r', 'y', null]];
+  const writers = [append('x'), append('y')].map(steps => [steps]);
+  const readers = [[asks, [['r', 'x', [1]], ['r', 'y', []]]], [asks, [['r', 'x', []], ['r', 'y', [1]]]]];
+  for (const order of [[...writers, ...readers], [writers[0], writers[1], readers[1], readers[0]], [readers[0], ...writers, readers[1]]]) {
+    await reading(pageOf('long-fork', order.map((steps, i) => [i, 100 + i, i, 'txn', ...steps])), async page => {
+      const boxes = await page.locator('svg.wide .gap-label').evaluateAll(labels => labels.map(label => label.getBoundingClientRect().toJSON()));
+      const overlap = (a, b) => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
+      assert.equal(boxes.length, 4);
+      assert.ok(boxes.every((box, i) => boxes.slice(0, i).every(other => !overlap(box, other))), JSON.stringify(boxes));
+    });
+  }
+});
+
+await test('the search of serve also finds results', async () => {
+  for (const name of ['apples', 'pears']) pageOf(`results/${name}`, staleRead(1, 2));
+  const site = spawn(faultline, ['serve', join(out, 'results'), '--port', '0', '--json', '--quiet'], {stdio: ['ignore', 'pipe', 'inherit']});
+  const page = await browser.newPage();
+  try {
+    const {value: line} = await createInterface({input: site.stdout})[Symbol.asyncIterator]().next();
+    await page.goto(JSON.parse(line).url);
+    await page.locator('.pages li').nth(1).waitFor();
+    await page.locator('#query').fill('pears');
+    await page.locator('.pages li').nth(1).waitFor({state: 'detached'});
+    assert.match(await page.locator('.pages li').innerText(), /pears/);
+  } finally {
+    await page.close();
     site.kill('SIGINT');
   }
 });

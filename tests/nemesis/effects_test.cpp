@@ -102,8 +102,7 @@ TEST(Effects, LeaderChangesBelongToTheFaultsActiveThen) {
   script.read(EventType::ok, "raft_term", 7);
   const std::vector<KindEffect> effects = fault_effects(script.history);
   EXPECT_EQ(of_kind(effects, "partition").leader_changes, 2U);
-  EXPECT_EQ(of_kind(effects, "partition").text, "2 leader changes meanwhile");
-  EXPECT_TRUE(of_kind(effects, "partition").bit);
+  EXPECT_FALSE(of_kind(effects, "partition").bit) << "it dropped no packet, so the elections are not its work";
   EXPECT_EQ(of_kind(effects, "pause").text, "2 daemons paused, 1 leader change meanwhile");
   EXPECT_EQ(leader_changes(script.history), 4U);
 }
@@ -171,10 +170,11 @@ TEST(Effects, NamesThePackagesOfWhichNoFaultBegan) {
   Script script;
   const std::vector<std::string> asked{"partition", "power", "pause", "disk"};
   EXPECT_EQ(never_came(script.history, asked), asked);
-  script.note("start-kill", done("killed", two_pids));  // a power loss is a kill
+  script.note("start-kill", done("killed", two_pids));
   script.note("start-fsync_error", done("failed_syncs", 1));
   script.read(EventType::ok);
-  EXPECT_EQ(never_came(script.history, asked), (std::vector<std::string>{"partition", "pause"}));
+  EXPECT_EQ(never_came(script.history, asked), (std::vector<std::string>{"partition", "power", "pause"}))
+      << "a kill that keeps the disk is no power loss";
 }
 
 TEST(Effects, NineOfSixHundredIsHardlyAnAnswer) {

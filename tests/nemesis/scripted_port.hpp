@@ -14,6 +14,7 @@ namespace faultline {
 struct ScriptedPort final : FaultPort {
   Nodes all{"n1", "n2", "n3"};
   Nodes leading{"n2"};
+  Nodes with_data = all;
   std::string unsupported;  // a kind
   std::string broken;       // a kind whose apply and heal fail
   bool heals = true;
@@ -30,6 +31,7 @@ struct ScriptedPort final : FaultPort {
   }
 
   [[nodiscard]] Nodes nodes() const override { return all; }
+  [[nodiscard]] Nodes nodes_with_data() const override { return with_data; }
   Nodes primaries() override {
     calls.emplace_back("primaries");
     return leading;

@@ -84,6 +84,13 @@ class ScriptedCluster {
       record({.type = type, .process = nemesis_process, .f = f, .value = fault});
     return *this;
   }
+  ScriptedCluster& cut_off_n1() {
+    const Value fault =
+        parse_json(R"({"kind":"partition","grudge":{"n1":["n2","n3"],"n2":["n1"],"n3":["n1"]}})").value();
+    for (const EventType type : {EventType::invoke, EventType::info})
+      record({.type = type, .process = nemesis_process, .f = "start-partition", .value = fault});
+    return *this;
+  }
   ScriptedCluster& upgrade(const char* node) {
     const Value fault = Value::map({{"kind", "upgrade"}, {"nodes", Value::list({node})}});
     for (const char* f : {"start-upgrade", "stop-upgrade"}) {
@@ -220,6 +227,26 @@ TEST(ClockSkews, AreNotNamedIfTheyCannotHaveMattered) {
       EXPECT_FALSE(has_words(finding.sentence, "clock")) << finding.sentence;
     EXPECT_EQ(cluster.causes(), Causes{"deposed-leader"});
   }
+}
+
+TEST(ClockSkews, ThatHaveEndedDoNotOutrankAPartitionThatIsInForce) {
+  ScriptedCluster cluster("register", /*has_probe=*/false);
+  cluster.skew("start-clock", "n1", hour_back).write("n1", 1).cut_off_n1().wait().write("n2", 2);
+  cluster.skew("stop-clock", "n1", hour_back).wait().read("n1", 1);
+  const std::string text = render_terminal(cluster.report(), {});
+  EXPECT_FALSE(has_words(text, "clock")) << text;
+  EXPECT_TRUE(has_words(text, "into partition n1 | n2 n3")) << text;
+}
+
+TEST(Circumstances, ARunExplainsAClientWhoseNumberIsHigherThanTheirCount) {
+  const ScriptedCluster cluster = with_deposed_read();
+  const auto text_with = [&](std::size_t clients) {
+    ReportInput input = cluster.report();
+    input.run = RunInfo{.directory = "runs/one", .concurrency = clients};
+    return render_terminal(input, {});
+  };
+  EXPECT_TRUE(has_words(text_with(2), "clients: 2 at a time; one that times out continues under a higher number"));
+  EXPECT_FALSE(has_words(text_with(10), "clients:"));
 }
 
 TEST(ClockSkews, OfATestAreNamedAfterTheirEndUnlessAllNodesHaveRestartedSince) {
@@ -525,7 +552,8 @@ TEST(LostWrite, IsExplainedByThePowerLossOfTheNodeThatAnsweredOrOfItsLeader) {
       if (was_read_elsewhere) cluster.read("n1", 2);
       cluster.restart({"n1"}, 1).elect("n2", 2, {"n1", "n3"}).read(reader, 1).read_everywhere(1);
       EXPECT_EQ(cluster.causes(), Causes{has_probe ? "lost-write: amnesia" : "lost-write"});
-      EXPECT_TRUE(has_words(cluster.sentence(), "gone after n2 lost power, which undid “rename a to b”."))
+      EXPECT_TRUE(has_words(cluster.sentence(),
+                            "gone after n2 lost power, which undid the unsynced file calls “rename a to b”."))
           << cluster.sentence();
       EXPECT_FALSE(has_words(cluster.sentence(), "majority"));
     }

@@ -91,7 +91,8 @@ TEST(Hostile, TerminalLinesAreAsManyAsWithoutAndHoldNoControls) {
   for (std::size_t i = 0; i < corpus().size(); ++i) {
     const std::string text = render_terminal(samples::hostile(corpus()[i]).input, {});
     EXPECT_TRUE(is_control_free(text)) << name_of(i);
-    EXPECT_EQ(lines(text), wanted) << name_of(i);
+    // A fault without a name gives no line `when:`.
+    EXPECT_EQ(lines(text), wanted - (corpus()[i].empty() ? 1 : 0)) << name_of(i);
   }
 }
 

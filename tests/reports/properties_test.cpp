@@ -9,6 +9,8 @@
 #include "samples.hpp"
 #include "tests/support/stored_verdict.hpp"
 
+#include <algorithm>
+
 namespace faultline {
 namespace {
 
@@ -39,10 +41,52 @@ TEST(Properties, EveryFormatOfARunHasTheClaimAndItsEvidence) {
 
 TEST(Properties, TheTerminalCountsWhatPassedAndNamesWhatWasNotTested) {
   const std::string passed = render_terminal(run_with_property(failover_met(7)).input, {});
-  EXPECT_NE(passed.find("checks passed; --verbose lists them"), std::string::npos) << passed;
+  EXPECT_NE(passed.find("passed; --verbose lists them"), std::string::npos) << passed;
   EXPECT_EQ(passed.find("A majority fails over"), std::string::npos) << passed;
   const std::string untested = render_terminal(run_with_property(failover_met(0)).input, {});
-  EXPECT_NE(untested.find("– A majority fails over  not tested: no leader was lost"), std::string::npos) << untested;
+  EXPECT_NE(untested.find("\nnot tested: failover (no leader was lost)\n"), std::string::npos) << untested;
+}
+
+TEST(Properties, APassHasFiveLinesBeforeItsPathsAndVerboseHasTheRest) {
+  samples::Sample run = run_with_property(failover_met(0));
+  for (const char* id : {"catch-up", "replicas", "raft"}) {
+    Property& untested = run.input.properties.emplace_back(usual_property(id));
+    untested.lack = "the nodes are not asked";
+    untested.remedy.edit = std::string("add the fields of ") + id;
+  }
+  RunInfo info = run.input.run.value_or(RunInfo());
+  info.versions["program"] = "mykv 1.0";
+  info.counters.push_back({"snapshots sent", 3});
+  info.remarks.warning = "the disk is nearly full";
+  run.input.run = info;
+  const std::string text = render_terminal(run.input, {});
+  const std::string before_paths = text.substr(0, text.find("report:"));
+  EXPECT_EQ(std::ranges::count(before_paths, '\n'), 5) << text;
+  EXPECT_TRUE(before_paths.ends_with(
+      "warning: the disk is nearly full\n"
+      "not tested: failover, lagging followers, diverging replicas, elections; --verbose says why\n"
+      "next: to test elections, add the fields of raft\n"))
+      << text;
+  for (const char* words :
+       {"no leader was lost", "add the fields of replicas", "mykv 1.0", "snapshots sent 3", "n2 exited"})
+    EXPECT_TRUE(render_terminal(run.input, {.verbose = true}).contains(words)) << words;
+}
+
+TEST(Properties, APassWhoseOperationsMostlyFailedSaysSoBeforeItsAdvice) {
+  samples::Sample run = run_with_property(failover_met(0));
+  run.input.properties.back().remedy.option = "time-limit";
+  const std::size_t before = run.history->operation_count();
+  while (run.history->operation_count() < 3 * before) run.history->fail(run.history->invoke(99, "read"));
+  const std::string text = render_terminal(run.input, {});
+  EXPECT_LT(text.find("\noperations: "), text.find("\nnext: ")) << text;
+}
+
+TEST(Properties, TheTabOfANightWithoutFindingsIsNotCalledOtherFindings) {
+  CampaignReport night{.cells = {{.runs = 9, .valid = 9}}};
+  night.known_unseen.push_back({.target = "etcd"});
+  const std::string page = reports::render_campaign_page(night, {});
+  EXPECT_TRUE(page.contains(">Not seen this time<"));
+  EXPECT_FALSE(page.contains("Other findings"));
 }
 
 TEST(Properties, TheTerminalGivesTheReasonOfAnUnknownResultOnce) {

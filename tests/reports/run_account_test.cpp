@@ -170,9 +170,8 @@ TEST_F(Account, AnOutageIsBlamedOnTheFaultThatHitTheLeaderAndOneAfterARestartOnT
   serve(3000, 5100);
   refuse(5100, 6100);
   serve(6100, 7000);
-  EXPECT_EQ(sentences(),
-            (Sentences{"No write succeeded for 2 s after the leader n1 was killed, and the clock of n2 was skewed.",
-                       "No write succeeded for 1 s after n1 was restarted."}));
+  EXPECT_EQ(sentences(), (Sentences{"No write succeeded for 2 s after the leader n1 was killed.",
+                                    "No write succeeded for 1 s after n1 was restarted."}));
 }
 
 TEST_F(Account, AnOutageThatFollowsAHealingIsNotBlamedOnASkewAndCountsAsRecovery) {
@@ -186,7 +185,7 @@ TEST_F(Account, AnOutageThatFollowsAHealingIsNotBlamedOnASkewAndCountsAsRecovery
   EXPECT_EQ(account().recoveries.at(0).took, milliseconds(3002));
 }
 
-TEST_F(Account, AnOutageThatNoFaultPrecedesIsBlamedOnAnElectionOrOnNothing) {
+TEST_F(Account, AnOutageThatNoFaultPrecedesIsBlamedOnNothing) {
   sample(0, "n1", "leader", 1);
   fault("clock", "n1", 100, 9000);
   serve(0, 4000);
@@ -194,17 +193,67 @@ TEST_F(Account, AnOutageThatNoFaultPrecedesIsBlamedOnAnElectionOrOnNothing) {
   serve(6000, 7000);
   EXPECT_EQ(sentences(), Sentences{"No write succeeded for 2 s."});
   sample(6100, "n2", "leader", 2);
-  EXPECT_EQ(sentences(),
-            Sentences{"No write succeeded for 2 s after an election began, and the clock of n1 was skewed."});
+  EXPECT_EQ(sentences(), Sentences{"No write succeeded for 2 s during an election."});
 }
 
-TEST_F(Account, AnOutageRightAfterAStepOfAClockIsNotBlamedOnAnEarlierHealing) {
+TEST_F(Account, AnOutageAfterAHealingAndAStepOfAClockListsBothAndBlamesNeither) {
   fault("pause", "n3", 500, 2000);
   fault("clock", "n1", 3980, 9000);
   serve(0, 4000);
   refuse(4000, 6000);
   serve(6000, 7000);
-  EXPECT_EQ(account().outages.at(0).fault, 1U);
+  EXPECT_EQ(account().outages.at(0).fault, std::nullopt);
+  EXPECT_EQ(sentences(), Sentences{"No write succeeded for 2 s. Its cause is not known; before it, n3 was resumed, and "
+                                   "the clock of n1 was changed."});
+}
+
+TEST_F(Account, ANodeThatWasAheadInItsTermHasDeposedTheLeaderWhateverAClockDidMeanwhile) {
+  sample(0, "n2", "leader", 6);
+  fault("pause", "n3", 1000, 4000);
+  fault("clock", "n2", 6200, 10000);
+  sample(7010, "n2", "follower", 7);
+  sample(9000, "n2", "leader", 8);
+  serve(0, 7000);
+  refuse(7000, 9000);
+  serve(9000, 11000);
+  // The term that n3 takes from the others says nothing.
+  sample(7020, "n3", "candidate", 7);
+  EXPECT_NE(account().outages.at(0).fault, 0U);
+  sample(6000, "n3", "candidate", 7);
+  EXPECT_EQ(sentences(), Sentences{"No write succeeded for 2 s after n3 was resumed, and n3 deposed the leader n2 with "
+                                   "a higher term."});
+  EXPECT_TRUE(account().faults.at(0).write_outage);
+}
+
+TEST_F(Account, AFollowerThatHasBeenAwayForAWhileIsNotBlamedAlthoughItIsAheadInItsTerm) {
+  sample(0, "n2", "leader", 6);
+  fault("pause", "n3", 1000, 12000);
+  sample(2000, "n3", "candidate", 7);
+  sample(7500, "n2", "follower", 7);
+  serve(0, 7000);
+  refuse(7000, 9000);
+  serve(9000, 13000);
+  EXPECT_EQ(sentences(), Sentences{"No write succeeded for 2 s. Its cause is not known; before it, n3 was paused."});
+}
+
+TEST_F(Account, AFaultThatHasJustEndedDoesNotOutrankOneInForce) {
+  fault("packet", "n2", 500, 9000);
+  fault("pause", "n3", 1000, 3900);
+  serve(0, 4000);
+  refuse(4000, 6000);
+  serve(6000, 10000);
+  EXPECT_EQ(account().outages.at(0).fault, std::nullopt);
+}
+
+TEST_F(Account, ARecoveryThatTheNextFaultInterruptsIsALowerBound) {
+  fault("pause", "n3", 500, 3000);
+  serve(0, 4300);
+  refuse(4300, 7130);
+  serve(7130, 9000);
+  EXPECT_FALSE(account().recoveries.at(0).is_cut_short);
+  fault("kill", "n2", 6070, 8000);
+  EXPECT_EQ(account().recoveries.at(0).took, milliseconds(3070));
+  EXPECT_TRUE(account().recoveries.at(0).is_cut_short);
 }
 
 TEST_F(Account, AnOutageIsWholeAlthoughMostClientsKeepReading) {
@@ -285,15 +334,14 @@ TEST_F(Account, AFailoverIsTimedFromItsFaultWhateverTheLastWaitWas) {
   EXPECT_EQ(account().recoveries.at(0).took, milliseconds(12));
 }
 
-TEST_F(Account, AnOutageAndAFailoverSayThatAnotherNodeWasAwayToo) {
+TEST_F(Account, AnOutageSaysThatAnotherNodeWasDown) {
   fault("kill", "n3", 500, 3000);
   fault("pause", "n1", 1000, 5000);
   serve(0, 1000);
   refuse(1000, 3200);
   serve(3200, 6000);
   note_failover(3010, milliseconds(190));
-  EXPECT_EQ(sentences(), Sentences{"No write succeeded for 2.2 s after n1 was paused, and n3 was away too."});
-  EXPECT_TRUE(account().faults.at(1).lacked_other_node);
+  EXPECT_EQ(sentences(), Sentences{"No write succeeded for 2.2 s after n1 was paused, while n3 was down."});
 }
 
 TEST_F(Account, TheLastHealingCountsAsRecoveryOnlyIfTheClusterWasOutUntilThen) {

@@ -57,6 +57,20 @@ TEST(RunChart, ShowsWhoLedAndWhatHitEachNode) {
   EXPECT_NEAR(chart.skews[0].points.back().at * chart.seconds, 12, 0.01);
 }
 
+TEST(RunChart, LabelsTheTimeBetweenTheEndOfTheWorkloadAndTheFinalReads) {
+  History history;
+  for (int tenth = 0; tenth < 120; ++tenth) {
+    if (tenth > 60 && tenth < 110) continue;
+    for (const EventType type : {EventType::invoke, EventType::ok})
+      ASSERT_TRUE(history.append({.type = type, .f = "read", .time = Instant(tenth * std::chrono::milliseconds(100))}));
+  }
+  ReportInput input{.history = &history};
+  EXPECT_FALSE(render_html(input).contains("no requests were sent"));
+  input.online = OnlineInfo{.stopped = Instant(std::chrono::seconds(6))};
+  const Texts labels = texts_between(markup::parse(render_html(input)), "text", "chart-for-laptop", "chart-for-tablet");
+  EXPECT_EQ(std::ranges::count(labels, "the workload has ended: no requests"), 1);
+}
+
 TEST(RunChart, CountsEachSuccessOnce) {
   const samples::Sample sample = samples::survived();
   std::size_t drawn = 0;

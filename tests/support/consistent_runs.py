@@ -12,6 +12,13 @@ from xml.etree import ElementTree
 
 FILES = ('verdict.json', 'history.jsonl', 'summary.md', 'junit.xml', 'report.html')
 OUTCOMES = re.compile(r'(\d+) succeeded, (\d+) failed, (\d+) indeterminate')
+SECONDS = {'ns': 1e-9, 'us': 1e-6, 'ms': 1e-3, 's': 1, 'm': 60, 'min': 60, 'h': 3600}
+TIME = rf"([\d.]+ (?:{'|'.join(SECONDS)}))\b"
+LIMIT, FIGURE = re.compile(f'(?:within|longer than) {TIME}'), re.compile(f'(?:slowest|longest) (?:at least )?{TIME}')
+# The kinds of faults that often miss, with the counters that show that they did not.
+COUNTERS = {'clock': ('clock_reads',), 'crash_point': ('crashed',), 'io_error': ('io_errors',), 'fsync_error': ('failed_syncs',),
+            'enospc': ('refused_writes',), 'slow_disk': ('slowed_calls',), 'clog': ('held_packets',),
+            'partition': ('dropped_packets', 'held_bytes', 'cut_connections', 'independent_replies')}
 
 
 def problems(directory: str | os.PathLike[str]) -> list[str]:
@@ -20,7 +27,7 @@ def problems(directory: str | os.PathLike[str]) -> list[str]:
     for parent, _, names in os.walk(directory):
         run = pathlib.Path(parent)
         if set(FILES) <= set(names) and (verdict := final_verdict(run)):
-            for check in (totals, findings, faults):
+            for check in (totals, findings, faults, limits, effects):
                 found += [f'{run}: {problem}' for problem in check(run, verdict)]
     return found
 
@@ -95,10 +102,56 @@ def faults(run: pathlib.Path, verdict: Any) -> Iterator[str]:
     counted |= {goal['name'] for goal in goals if goal['count'] > 0}
     absent = {fault['kind'] for fault in verdict['faults'] if not fault['came']}
     unmet = {goal['name'] for goal in goals if re.match('(it )?was never injected', goal.get('reason', ''))}
-    # A goal is about a fault group, and the kind `kill` also counts the faults of the group `power`.
-    absent |= unmet - {'kill'} if 'power' in verdict['nemesis'] else unmet
+    absent |= unmet
     for kind in sorted(counted & absent):
         yield f'{kind} is both never injected and counted'
     rows = re.findall(r'^\| `(.*?)` \| (\d+) \|', text_of(run, 'summary.md').partition('\n### Faults\n')[2], re.MULTILINE)
     if rows and rows != [(fault['kind'], str(fault['count'])) for fault in verdict['faults']]:
         yield f'summary.md counts the faults {rows}, unlike verdict.json'
+
+
+def limits(_run: pathlib.Path, verdict: Any) -> Iterator[str]:
+    """A check that has passed shows no time beyond the limit that it names."""
+    for check in verdict.get('properties', []):
+        limit = LIMIT.search(check['claim'])
+        figure = FIGURE.search(check['details'][0]) if check['state'] == 'held' else None
+        if limit and figure and seconds_in(figure[1]) > seconds_in(limit[1]):
+            yield f"“{check['claim']}” has passed, but with {check['details'][0]}"
+
+
+def seconds_in(text: str) -> float:
+    number, unit = text.split()
+    return float(number) * SECONDS[unit]
+
+
+def effects(run: pathlib.Path, verdict: Any) -> Iterator[str]:
+    """No total of the faults includes one whose own report in the history shows that it had no effect."""
+    notes = (json.loads(line) for line in text_of(run, 'history.jsonl').split('\n')[:-1] if '"process":-1' in line)
+    injected, idle = 0, 0
+    start_reports: dict[str, list[Any]] = collections.defaultdict(list)
+    for note in notes:
+        value = note.get('value')
+        if note['type'] == 'invoke' or not isinstance(value, dict):
+            continue
+        if note['f'].startswith('start-'):
+            injected += 1
+            start_reports[without_report(value)].append(value.get('done', {}))
+        for fault in [value] if note['f'].startswith('stop-') else value.get('stopped', []):
+            started = start_reports[without_report(fault)]
+            idle += bool(started) and had_no_effect(fault.get('kind', ''), started.pop(0), fault.get('done'))
+    totals = [check['count'] for check in verdict.get('properties', []) if check['id'] == 'faults']
+    totals += [int(total.replace(',', '')) for total in re.findall(r', under ([\d,]+) faults?\b', text_of(run, 'summary.md'))]
+    for total in totals:
+        if total > injected - idle:
+            yield f'{total} faults are counted, but {idle} of the {injected} in the history had no effect'
+
+
+def without_report(fault: dict[str, Any]) -> str:
+    return json.dumps({name: part for name, part in fault.items() if name != 'done'}, sort_keys=True)
+
+
+def had_no_effect(kind: str, of_start: Any, of_stop: Any) -> bool:
+    if not isinstance(of_start, dict) or not isinstance(of_stop, dict):
+        return False
+    counters = ('with_data', 'rolled_back_pages', 'undone_entries') if 'with_data' in of_start else COUNTERS.get(kind, ())
+    return bool(counters) and not any(report.get(counter) for counter in counters for report in (of_start, of_stop))

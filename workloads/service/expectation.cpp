@@ -11,6 +11,7 @@ constexpr std::size_t failures_beyond_chance = 6;
 constexpr int most_limits_when_starved = 4;
 
 bool is_breach_proved(const Expectation& expectation) {
+  if (expectation.waited(expectation.leaderless_until) > expectation.duty->limit) return true;
   const bool is_beyond_chance = expectation.failure_count() >= failures_beyond_chance &&
                                 expectation.has_each_candidate_failed(failures_beyond_chance / 2);
   if (!(expectation.subject.is_whole_cluster() ? expectation.has_each_candidate_failed(1) : is_beyond_chance))
@@ -69,7 +70,7 @@ WaitResult judge_beyond_limit(const Expectation& expectation, Instant now) {
 }  // namespace
 
 Duration Expectation::waited(Instant time) const {
-  const Instant start = std::max(since, duty->grace_until) + lost;
+  const Instant start = std::max(since, duty->grace_until) + lost + duty->drift;
   return std::max(std::min(time, ended), start) - start;
 }
 

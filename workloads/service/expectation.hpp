@@ -1,7 +1,8 @@
 // Expectation: who must do what, since when, and within which limit. judge() decides every one of them. Pure.
 //
 // "n2 must serve a read of r7, which it was first asked for at 12.5 s, within 30 s" is one. Time alone does not break it:
-// each node that could have served must have failed a request that was sent after the limit.
+// each node that could have served must have failed a request that was sent after the limit, or have said then that it
+// does not lead.
 #pragma once
 
 #include <faultline/system_event.hpp>
@@ -30,6 +31,7 @@ struct Duty {
   bool is_promised = false;        // otherwise a late answer is only reported
   std::string excuse = {};         // why it is not promised
   bool is_limit_assumed = false;   // It follows from the measured elections, and not from the user's word.
+  Duration drift = {};             // by which a clock that runs slightly off may delay the nodes within the limit
   bool has_stepped_clock = false;  // A wall clock has stepped, which excuses nothing.
 };
 
@@ -79,7 +81,9 @@ struct Expectation {
   Instant last_answer = {};
   std::map<std::string, Failures> failures = {};  // by node
   std::set<Value> failed_keys = {};               // the first few
-  Poll last_poll = Poll::unknown;                 // of a state
+  // Of a failover: until then, none of the majority was seen to lead, although each has answered the status probe.
+  Instant leaderless_until = Instant::min();
+  Poll last_poll = Poll::unknown;  // of a state
   Instant last_poll_began = {};
 
   [[nodiscard]] bool has_ended() const { return ended != Instant::max(); }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "history/notes/faults/fault_evidence.hpp"
 #include "history/value_parts.hpp"
 
 namespace faultline::service {
@@ -82,10 +83,17 @@ bool is_routine_action(const Value& name) {
   return std::ranges::count(std::array{Value("transfer"), Value("compact"), Value("defragment")}, name) > 0;
 }
 
-// NTP and resumed virtual machines move the wall clock of any node, so that excuses nothing. One that is frozen or slow
-// delays a timer no more than a step back does.
-bool skews_only_wall_clock(FaultKind kind, const Value& fault) {
-  return kind == FaultKind::clock && fault.get("parameters").get("clock") == Value("wall");
+std::optional<double> drift_of(FaultKind kind, const Value& fault) {
+  return kind == FaultKind::clock ? slight_drift(fault) : std::nullopt;
+}
+
+// A fault of a disk waits for a file call, and may end before the node has made one. `report` is that of its end.
+bool has_met_no_call(FaultKind kind, const Value& fault, const Value& report) {
+  using enum FaultKind;
+  if (!is_among(kind, {io_error, fsync_error, enospc, slow_disk, crash_point}) || !report.is_map()) return false;
+  const FaultRecord record{.stop = {.done = report}};
+  return std::ranges::none_of(evidence_of(bare_text(fault.get("kind"))),
+                              [&](const Evidence& one) { return record.count(one.counter) > 0; });
 }
 
 bool is_note_of(const Event& note, SystemEvent::Kind kind) { return note.f == to_note({.kind = kind}).f; }
@@ -139,7 +147,7 @@ void FaultState::see_stop(const Event& note, FaultKind kind) {
   if (is_invocation) return;
   has_unhealed_fault_ = has_unhealed_fault_ || (!note.error().is_null() && !fault->has_failed);
   see_aftermath(note.value, kind, note.time);
-  grant_grace(*fault, note.time);
+  grant_grace(*fault, note.value.get("done"), note.time);
   active_.erase(fault);
 }
 
@@ -148,13 +156,14 @@ void FaultState::see_healing(const Event& note) {
   if (note.type == EventType::invoke) return;
   for (const Value& fault : items_in(note.value.get("stopped")))
     see_aftermath(fault, fault_kind_named(fault.get("kind").as_text()), note.time);
-  for (const ActiveFault& fault : std::exchange(active_, {})) grant_grace(fault, note.time);
+  for (const ActiveFault& fault : std::exchange(active_, {})) grant_grace(fault, {}, note.time);
   has_unhealed_fault_ = !note.error().is_null();
   clocks_right_at_ = {};
 }
 
 // What the report of a fault's end says that it has left behind.
 void FaultState::see_aftermath(const Value& fault, FaultKind kind, Instant now) {
+  if (drift_of(kind, fault)) return;
   const Value& done = fault.get("done");
   has_unhealed_fault_ = has_unhealed_fault_ || !done.get("refused").is_null() || !done.get("undo_refused").is_null();
   if (!done.get("dropped_pages").is_null()) {
@@ -164,16 +173,19 @@ void FaultState::see_aftermath(const Value& fault, FaultKind kind, Instant now) 
     const std::chrono::milliseconds slewing(done.get("slewing_ms").get(node).as_integer());
     clocks_right_at_ = std::max(clocks_right_at_, now + slewing);
   }
-  // A timer may have been set by the wrong clock, and a user's action may have taken a vote away.
-  const bool may_have_stuck_timer = kind == FaultKind::clock && !skews_only_wall_clock(kind, fault);
+  // A user's action may have taken a vote away.
   const bool is_users_action = kind == FaultKind::action && !is_routine_action(fault.get("parameters").get("name"));
-  may_lack_failover_ = may_lack_failover_ || may_have_stuck_timer || (is_users_action && !is_raft_);
+  may_lack_failover_ = may_lack_failover_ || (is_users_action && !is_raft_);
 }
 
-void FaultState::grant_grace(const ActiveFault& fault, Instant now) {
+void FaultState::grant_grace(const ActiveFault& fault, const Value& report, Instant now) {
   using enum FaultKind;
+  const bool is_clock = fault.kind == FaultKind::clock;
+  // NTP and resumed virtual machines move the wall clock of any node, so that excuses nothing.
+  if (is_clock && !upsets_timers(fault.asked)) return;
+  if (has_met_no_call(fault.kind, fault.asked, report)) return;
   const bool keeps_processes =
-      is_among(fault.kind, {partition, pause, clog, swizzle_clog, packet, slow_disk, pressure});
+      is_clock || is_among(fault.kind, {partition, pause, clog, swizzle_clog, packet, slow_disk, pressure});
   const NodeNames named = names_in(fault.resolved.get("nodes"));
   const bool may_touch_all = named.empty() || is_among(fault.kind, {partition, clog, swizzle_clog, membership});
   for (const std::string& node : may_touch_all ? nodes_ : named) {
@@ -181,6 +193,7 @@ void FaultState::grant_grace(const ActiveFault& fault, Instant now) {
     // TCP and most retry loops back off exponentially, so a link may stay silent for as long again as it was cut.
     grace.links_until = std::max(grace.links_until, now + (now - fault.began));
     grace.catch_up_until = std::max(grace.catch_up_until, now + failover_limit());
+    grace.may_have_stuck_timer = grace.may_have_stuck_timer || is_clock;
     if (!keeps_processes) note_restart(node, now);
   }
 }
@@ -194,6 +207,7 @@ bool FaultState::see_process(const std::string& node, bool is_up, Instant now) {
   if (std::ranges::count(nodes_, node) == 0) return false;
   if (!is_up) return down_.insert(node).second;
   if (down_.erase(node) == 0) return false;
+  graces_[node].may_have_stuck_timer = false;
   note_restart(node, now);
   return true;
 }
@@ -232,9 +246,9 @@ NodeNames FaultState::untouched_majority() const {
   CutLinks cut;
   ChangedVoters voters;
   for (const ActiveFault& fault : active_) {
+    if (fault.kind == FaultKind::clock && !upsets_timers(fault.asked)) continue;
     if (fault.resolved.is_null() || fault.is_stopping || fault.has_failed) return {};
     if (is_completed_upgrade(fault) || (is_raft_ && fault.kind == membership && voters.add(fault.resolved))) continue;
-    if (skews_only_wall_clock(fault.kind, fault.resolved)) continue;
     const NodeNames victims = names_in(fault.resolved.get("nodes"));
     if (fault.kind == FaultKind::clock && !victims.empty()) {
       unsound.insert(victims.begin(), victims.end());
@@ -263,20 +277,37 @@ NodeNames FaultState::untouched_majority() const {
   return {};
 }
 
+Duration FaultState::drift_within(Duration limit) const {
+  double largest = 0;
+  for (const ActiveFault& fault : active_) largest = std::max(largest, drift_of(fault.kind, fault.asked).value_or(0));
+  return std::chrono::duration_cast<Duration>(limit * largest);
+}
+
 Duty FaultState::duty() const {
   if (has_finding_) return {.excuse = "a node has failed already"};
   if (has_unhealed_fault_) return {.excuse = "a fault could not be undone"};
   if (2 * damaged_.size() >= nodes_.size()) return {.excuse = "too many nodes have damaged files"};
-  if (std::ranges::all_of(active_, std::bind_front(&FaultState::is_completed_upgrade, this)) && down_.empty())
-    return {Duty::Kind::recovery, nodes_, limits_.recovery, clocks_right_at_, true};
+  // A store that stamps its data with the wall clock may have to wait while that is set back, but not for a drift.
+  const auto leaves_all_serving = [this](const ActiveFault& fault) {
+    return is_completed_upgrade(fault) || drift_of(fault.kind, fault.asked);
+  };
+  if (std::ranges::all_of(active_, leaves_all_serving) && down_.empty()) {
+    Duty recovery{Duty::Kind::recovery, nodes_, limits_.recovery, clocks_right_at_, true};
+    recovery.drift = drift_within(recovery.limit);
+    return recovery;
+  }
   Duty duty{Duty::Kind::failover, untouched_majority(), failover_limit(), {}, limits_.failover.has_value()};
   if (duty.nodes.empty()) return {.excuse = "the faults in force leave no majority untouched"};
   // A failover that takes place all the same is evidence.
-  if (may_lack_failover_) {
+  const auto may_be_stuck = [this](const std::string& node) {
+    return graces_.contains(node) && graces_.at(node).may_have_stuck_timer;
+  };
+  if (may_lack_failover_ || std::ranges::any_of(duty.nodes, may_be_stuck)) {
     duty.is_promised = false;
     duty.excuse = "a clock fault or an action may still have an effect";
     return duty;
   }
+  duty.drift = drift_within(duty.limit);
   duty.is_limit_assumed = is_failover_limit_assumed_;
   duty.has_stepped_clock = std::ranges::count(active_, FaultKind::clock, &ActiveFault::kind) > 0;
   if (!duty.is_promised) duty.excuse = "fails-over-within is not set";

@@ -7,6 +7,9 @@
 // After a fault, the limit of the next failover starts only once the nodes have had time to recover: for as long again
 // as the fault lasted, and at least for that limit. A node that has restarted gets that limit from its first answer,
 // but no more than the limit of a recovery in all. A passed audit ends all of these allowances but the first.
+//
+// A fault gets no allowance for a delay that it cannot explain. One that had no effect leaves none behind, and neither
+// does a change of the wall clock. A slight drift only lengthens the limit by its own share.
 #pragma once
 
 #include "expectation.hpp"
@@ -54,17 +57,19 @@ class FaultState {
   struct Grace {
     Instant links_until = {}, catch_up_until = {};
     bool is_starting = false;
+    bool may_have_stuck_timer = false;  // It was set by a wrong clock, and is stuck until a restart or an audit.
   };
 
   void see_start(const Event& note, FaultKind kind);
   void see_stop(const Event& note, FaultKind kind);
   void see_healing(const Event& note);
   void see_aftermath(const Value& fault, FaultKind kind, Instant now);
-  void grant_grace(const ActiveFault& fault, Instant now);
+  void grant_grace(const ActiveFault& fault, const Value& report, Instant now);
   void note_restart(const std::string& node, Instant now);
   [[nodiscard]] Duration failover_limit() const { return limits_.failover.value_or(notable_outage); }
   [[nodiscard]] bool is_completed_upgrade(const ActiveFault& fault) const;
   [[nodiscard]] NodeNames untouched_majority() const;
+  [[nodiscard]] Duration drift_within(Duration limit) const;
 
   NodeNames nodes_;
   Limits limits_;

@@ -87,7 +87,23 @@ void ServiceWatch::see_nodes(const std::vector<NodeSample>& samples, Instant now
     leader_ = sample.name;
   }
   note_failover();
+  if (options_.has_exact_roles && duty_->kind == Duty::Kind::failover) see_missing_leader(samples);
   if (options_.has_exact_positions && duty_->kind == Duty::Kind::recovery) see_positions(samples);
+}
+
+// Requests that were sent before the limit may hang until the election, and then there is none that fails after it.
+void ServiceWatch::see_missing_leader(const std::vector<NodeSample>& samples) {
+  const auto writes = open_.find({Need::writes});
+  if (writes == open_.end() || leader_.empty() || std::ranges::contains(duty_->nodes, leader_)) return;
+  Instant oldest = Instant::max();
+  for (const std::string& node : duty_->nodes) {
+    const auto sample = std::ranges::find(samples, node, &NodeSample::name);
+    if (sample == samples.end() || !sample->is_up) return;
+    const NodeStatus status = sample->status.value_or(NodeStatus());
+    if (status.role.empty() || status.leads()) return;
+    oldest = std::min(oldest, sample->sampled);
+  }
+  writes->second->leaderless_until = oldest;
 }
 
 // Each advance of the leader is a request to its followers.
@@ -121,6 +137,7 @@ void ServiceWatch::see_passed_audit() {
 void ServiceWatch::update_duty() {
   Duty duty = options_.blindness.empty() ? faults_.duty() : Duty{.excuse = options_.blindness};
   if (duty.kind == duty_->kind && duty.nodes == duty_->nodes) {
+    duty.drift = std::max(duty.drift, duty_->drift);  // A drift that has ended has still made the timers late.
     *duty_ = std::move(duty);
     return;
   }

@@ -19,6 +19,7 @@ struct WatchOptions {
   // Not empty: why failover and recovery cannot be judged while the run lasts. Steps and outages still are.
   std::string blindness = {};
   bool has_exact_positions = false;  // the status is asked for, and not read from a log
+  bool has_exact_roles = false;      // likewise
 };
 
 // The blindness of a watch under this workload.
@@ -125,6 +126,7 @@ class ServiceWatch {
   [[nodiscard]] const Serving& of(Need need) const { return need == Need::reads ? reads_ : writes_; }
   Serving& of(Need need) { return need == Need::reads ? reads_ : writes_; }
   void update_duty();
+  void see_missing_leader(const std::vector<NodeSample>& samples);
   void see_positions(const std::vector<NodeSample>& samples);
   WaitPointer open(const Subject& subject);
   void meet(const Subject& subject);

@@ -36,8 +36,12 @@ SystemEvent as_missing_failover(SystemEvent event, const Expectation& expectatio
                   request_name(expectation.subject), to_text(event.waited),
                   expectation.duty->is_limit_assumed ? "without fails-over-within, the limit" : "fails-over-within",
                   to_text(expectation.duty->limit));
-  for (const std::string& node : event.nodes)
-    event.log.push_back(fmt::format("{} answered: {}", node, expectation.failures.at(node).last_answer));
+  if (expectation.waited(expectation.leaderless_until) > expectation.duty->limit)
+    event.line += " None of them had become the leader.";
+  for (const std::string& node : event.nodes) {
+    if (const auto failed = expectation.failures.find(node); failed != expectation.failures.end())
+      event.log.push_back(fmt::format("{} answered: {}", node, failed->second.last_answer));
+  }
   return event;
 }
 

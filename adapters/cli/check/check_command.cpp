@@ -5,6 +5,7 @@
 #include "adapters/cli/judge.hpp"
 #include "adapters/platform/memory_left.hpp"
 #include "adapters/platform/read_file.hpp"
+#include "adapters/run/results/reply_goals.hpp"
 #include "adapters/run/results/stored_run.hpp"
 #include "checker/durability.hpp"
 #include "checker/hinges.hpp"
@@ -123,6 +124,12 @@ Result<void> add_properties_of_program(ReportInput& input, const Request& given,
   return {};
 }
 
+// Standard input, a pipe, or a descriptor of this process.
+bool is_stream(const std::string& path) {
+  std::error_code ignored;
+  return path == "-" || path == "/dev/stdin" || path.starts_with("/dev/fd/") || std::filesystem::is_fifo(path, ignored);
+}
+
 void name_requested_files(const Request& request, ReportInput& input) {
   if (request.report.is_given()) input.report_path = request.report();
   if (request.minimal.is_given()) input.minimal_path = request.minimal();
@@ -170,6 +177,7 @@ Result<Checked> check_one(std::vector<std::string> paths, const Request& given, 
                                           "remove it"));
   ReportInput input{.history = &read.history, .source = path, .model_options = meaning_of(given)};
   input.seconds_parse = since.elapsed();
+  input.was_streamed = std::ranges::any_of(paths, is_stream);
   const bool want_certificate = request.certificate.is_given() || request.report.is_given();
   CheckOptions options = check_options(request);
   options.stop_at_first = request.stop_at_first();
@@ -211,6 +219,7 @@ Result<Checked> check_one(std::vector<std::string> paths, const Request& given, 
   if (const auto twins = twin_keys(read.remarks); twins && untested(judgement.verdict)) return in_file(path, *twins);
   input.verdict = std::move(judgement.verdict);
   add_observations(input, request);
+  if (is_of_run) input.goals = runner::goals_of_replies(read.history);
   input.certificate_verified = judgement.certificate_verified;
   input.time_limit = limits.time;
   input.memory_limit = limits.memory;

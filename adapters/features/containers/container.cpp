@@ -115,7 +115,8 @@ std::string Container::log_tail(std::size_t lines) const {
 
 LogChunk Container::read_log(std::uint64_t offset, bool to_end) const {
   const std::lock_guard lock(log_mutex_);
-  if (LogChunk saved = lines_from(log_file_, offset, to_end); saved.has_more) return saved;
+  if (LogChunk saved = lines_from(log_file_, offset, to_end); saved.has_more)
+    return {.text = std::move(saved.text), .end = saved.end, .has_more = true};  // The log may be longer than its copy.
   runtime_.save_log(id_, since_, log_file_);
   return lines_from(log_file_, offset, to_end);
 }

@@ -42,6 +42,24 @@ bool copies_shipped_system(const Request& asked) {
   return (is_in_catalogue(name) || example_named(name) != nullptr) && !fs::is_regular_file(name, ignored);
 }
 
+Result<void> refuse_unused_options(const Request& asked) {
+  for (const Option& option : OptionList{asked.system, asked.target, asked.binary, asked.endpoints, asked.nemesis,
+                                         asked.via, asked.with, asked.build, asked.package}) {
+    if (option.is_given())
+      return Error::bad_input(fmt::format("--{} requires --ci", option.name()), "add --ci github or --ci gitlab");
+  }
+  if (asked.nodes_of.is_given() && (!asked.from.is_given() || copies_shipped_system(asked)))
+    return Error::bad_input("--nodes-of requires a Compose file", "name one with --from, or remove --nodes-of");
+  for (const Option& option : OptionList{asked.client, asked.bare, asked.proto}) {
+    if (option.is_asked_for() && copies_shipped_system(asked))
+      return Error::bad_input(
+          fmt::format("--{} cannot be used with --from {}, which is copied with its own server and client",
+                      option.name(), asked.from()),
+          "remove one of them");
+  }
+  return {};
+}
+
 Result<systems::Texts> shipped_files(const std::string& name) {
   const fs::path directory = is_in_catalogue(name) ? catalogue_directory(name) : example_directory(name);
   systems::Texts files;
@@ -154,12 +172,7 @@ std::string commands_after_init(const fs::path& folder, const Example* example, 
 
 int init_command(const Request& asked, Console& console) {
   if (asked.ci.is_given()) return init_night(asked, console);
-  for (const Option& option : OptionList{asked.system, asked.target, asked.binary, asked.endpoints, asked.nemesis,
-                                         asked.via, asked.with, asked.build, asked.package}) {
-    if (option.is_given())
-      return fail(Error::bad_input(fmt::format("--{} requires --ci", option.name()), "add --ci github or --ci gitlab"),
-                  console);
-  }
+  if (auto used = refuse_unused_options(asked); !used) return fail(used.error(), console);
   const bool is_copy = copies_shipped_system(asked);
   const fs::path folder = !asked.arguments.empty() ? asked.arguments[0] : is_copy ? asked.from() : "";
   if (folder.empty() && !asked.from.is_given())

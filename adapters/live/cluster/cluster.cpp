@@ -93,6 +93,8 @@ Result<void> Cluster::set_up() {
       visit_unlocked({node}, [&](std::size_t) { options.await_first_node(places[node]); });
   }
   auto ready = is_forming ? repeat_failed_starts() : wait_until_ready(members());
+  // The kernel stamps files by a coarse clock, which may be a tick behind.
+  first_ready = std::filesystem::file_time_type::clock::now() - std::chrono::milliseconds(10);
   if (ready && supervisor) supervisor->begin();
   return ready;
 }
@@ -339,6 +341,17 @@ Indices Cluster::members() const {
     if (nodes[i].standing == Standing::member) which.push_back(i);
   }
   return which;
+}
+
+bool Cluster::may_have_data(std::size_t node) const {
+  if (!machines->can(Ability::open_logs, {})) return true;
+  std::error_code error, ignored;
+  for (std::filesystem::recursive_directory_iterator at(places[node].data_directory, error), end; !error && at != end;
+       at.increment(error)) {
+    if (at->is_regular_file(ignored) && at->file_size(ignored) > 0 && at->last_write_time(ignored) >= first_ready)
+      return true;
+  }
+  return static_cast<bool>(error);
 }
 
 std::vector<NodeName> Cluster::primaries() {

@@ -88,6 +88,9 @@ struct Cluster {
   [[nodiscard]] Indices members() const;
   // Releases the lock while it asks the nodes.
   std::vector<NodeName> primaries();
+  // False if the node's data directory is on this machine, and nothing was written to a file in it since the nodes were
+  // first ready. What a node writes when it first starts, such as its id, is no data of the clients.
+  [[nodiscard]] bool may_have_data(std::size_t node) const;
   // Kills them at the same moment. The outcomes are by node.
   std::vector<Result<void>> kill_at_once(const Indices& which);
   // The only way to start daemons. It leaves out a node that runs, is being started, is outside the cluster or is kept
@@ -164,6 +167,7 @@ struct Cluster {
   bool may_unlock = false;             // the holder of the lock lets faults begin while it waits
   std::thread::id exclusive_thread;    // see ExclusiveStep
   bool is_forming = options.forms_after_set_up;
+  std::filesystem::file_time_type first_ready = std::filesystem::file_time_type::min();
   bool is_in_procedure = false;    // see FaultHandler::is_procedure()
   std::uint64_t faults_begun = 0;  // other than `load`
   std::unique_ptr<Leftovers> leftovers;

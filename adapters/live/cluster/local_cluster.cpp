@@ -115,7 +115,7 @@ void LocalCluster::supervise(Duration recovery_limit) {
 void LocalCluster::observe_now() {
   const std::lock_guard lock(cluster_->mutex);
   for (std::size_t node = 0; cluster_->supervisor && node < cluster_->nodes.size(); ++node)
-    cluster_->supervisor->observe(node);
+    cluster_->supervisor->observe(node, /*is_last_look=*/true);
   if (cluster_->supervisor) cluster_->supervisor->fetch_assertions();
 }
 
@@ -241,6 +241,13 @@ std::vector<std::string> LocalCluster::unexpected_exits() {
   const std::lock_guard lock(cluster_->mutex);
   cluster_->note_exits();
   return cluster_->unexpected_exits;
+}
+
+std::vector<NodeName> LocalCluster::nodes_with_data() const {
+  std::vector<NodeName> writers = nodes();
+  const std::lock_guard lock(cluster_->mutex);
+  std::erase_if(writers, [this](const NodeName& node) { return !cluster_->may_have_data(cluster_->index_of(node)); });
+  return writers;
 }
 
 std::vector<NodeName> LocalCluster::primaries() {

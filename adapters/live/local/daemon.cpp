@@ -404,7 +404,7 @@ LogChunk lines_from(const std::filesystem::path& file, std::uint64_t offset, boo
   // A line that is longer than a chunk is cut.
   if (has_more ? whole > 0 : !to_end) text.resize(whole);
   const std::uint64_t end = offset + text.size();
-  return {.text = std::move(text), .end = end, .has_more = has_more};
+  return {.text = std::move(text), .end = end, .has_more = has_more, .log_size = size};
 }
 
 std::string tail_of(const std::filesystem::path& file, std::size_t lines) {

@@ -13,20 +13,33 @@ LogFollower::LogFollower(const NodeDaemon& daemon, LogScanner scanner, const std
   thread_ = std::jthread([this](const std::stop_token& stop) { follow(stop); });
 }
 
-void LogFollower::catch_up(bool has_ended, const std::stop_token& stop) {
-  constexpr int most_chunks = 256;  // a daemon may write faster than this reads
+LogChunk LogFollower::scan_chunk(bool to_end) {
   const std::lock_guard lock(read_mutex_);
+  LogChunk chunk = daemon_.read_log(offset_, to_end);
+  if (chunk.end == offset_) return {.text = {}, .end = offset_};
+  if (sizes_.empty() || steady_now() - sizes_.back().first > std::chrono::milliseconds(100))
+    sizes_.emplace_back(steady_now(), offset_);
+  if (is_local_) mask_log(local_file_, offset_, chunk.end);
+  offset_ = chunk.end;
+  if (is_local_)
+    arrivals_ << offset_ << ' ' << Duration(std::chrono::system_clock::now().time_since_epoch()).count() << std::endl;
+  with_scanner([&](LogScanner& scanner) { scanner.add(chunk.text, steady_now()); });
+  return chunk;
+}
+
+void LogFollower::keep_up(const std::stop_token& stop) {
+  constexpr int most_chunks = 256;
   for (int chunks = 0; chunks < most_chunks && !stop.stop_requested(); ++chunks) {
-    const LogChunk chunk = daemon_.read_log(offset_, has_ended);
-    if (chunk.end == offset_) return;
-    if (sizes_.empty() || steady_now() - sizes_.back().first > std::chrono::milliseconds(100))
-      sizes_.emplace_back(steady_now(), offset_);
-    if (is_local_) mask_log(local_file_, offset_, chunk.end);
-    offset_ = chunk.end;
-    if (is_local_)
-      arrivals_ << offset_ << ' ' << Duration(std::chrono::system_clock::now().time_since_epoch()).count() << std::endl;
-    with_scanner([&](LogScanner& scanner) { scanner.add(chunk.text, steady_now()); });
-    if (!chunk.has_more) return;
+    if (!scan_chunk(/*to_end=*/false).has_more) return;
+  }
+}
+
+// A daemon may write faster than this reads, so the goal is the size that the log has at the first read.
+void LogFollower::read_all(bool has_ended) {
+  for (std::uint64_t goal = UINT64_MAX;;) {
+    const LogChunk chunk = scan_chunk(has_ended);
+    goal = std::min(goal, chunk.log_size);
+    if (!chunk.has_more || chunk.end >= goal) return;
   }
 }
 
@@ -41,7 +54,7 @@ void LogFollower::follow(const std::stop_token& stop) {
   const Duration least_pause = std::chrono::milliseconds(is_local_ ? 20 : 500);
   for (Duration pause = least_pause; rest(pause, stop);) {
     const Instant began = steady_now();
-    catch_up(/*has_ended=*/false, stop);
+    keep_up(stop);
     pause = is_local_ ? least_pause : std::max(least_pause, 20 * (steady_now() - began));
   }
 }

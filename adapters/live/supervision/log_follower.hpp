@@ -22,8 +22,11 @@ class LogFollower {
   // `daemon` must outlive it. `local_file`: its log, if that is a file of this machine; else empty.
   LogFollower(const NodeDaemon& daemon, LogScanner scanner, const std::filesystem::path& local_file);
 
-  // Reads what is left now; of a daemon that has ended also a last line without its end.
-  void catch_up(bool has_ended, const std::stop_token& stop = {});
+  // Reads what is new, but returns soon even if a flood of lines is left.
+  void keep_up(const std::stop_token& stop = {});
+  // Reads all that the log has now, however long that takes; of a daemon that has ended, also a last line without its
+  // end.
+  void read_all(bool has_ended);
   // How much of the log had been read by then, give or take a tenth of a second.
   std::uint64_t size_at(Instant time);
   // Calls the function with the scanner, under the lock.
@@ -34,6 +37,7 @@ class LogFollower {
   }
 
  private:
+  LogChunk scan_chunk(bool to_end);
   void follow(const std::stop_token& stop);
 
   const NodeDaemon& daemon_;

@@ -41,10 +41,10 @@ void Supervisor::follow_logs() {
 
 void Supervisor::begin() {
   oom_kills_ = count_oom_kills();
-  for (const Watched& watched : nodes_) watched.log->catch_up(/*has_ended=*/false);
+  for (const Watched& watched : nodes_) watched.log->keep_up();
   StatusWatch::OnRequest on_request;
   if (Gate* gate = cluster_.network->gate()) {
-    on_request = {.read_log = [this](std::size_t node) { nodes_[node].log->catch_up(/*has_ended=*/false); },
+    on_request = {.read_log = [this](std::size_t node) { nodes_[node].log->keep_up(); },
                   .attempted = [gate] { gate->announce(); }};
   }
   status_->begin([this] { return cluster_.network->enter().ok(); }, cluster_.options.attempt_limit,
@@ -53,7 +53,7 @@ void Supervisor::begin() {
 }
 
 void Supervisor::watch_logs(const std::shared_ptr<EventBoard>& board) {
-  for (const Watched& watched : nodes_) watched.log->catch_up(/*has_ended=*/false);
+  for (const Watched& watched : nodes_) watched.log->keep_up();
   log_watch_.begin(board);
 }
 
@@ -118,7 +118,7 @@ bool Supervisor::is_dumping(std::size_t node) const {
          is_dumping_core(cluster_.nodes[node].pid());
 }
 
-void Supervisor::observe(std::size_t node) {
+void Supervisor::observe(std::size_t node, bool is_last_look) {
   Watched& watched = nodes_[node];
   if (watched.starts == 0) return;
   const NodeDaemon& daemon = *cluster_.nodes[node].daemon;
@@ -127,7 +127,11 @@ void Supervisor::observe(std::size_t node) {
   // In this order, so that the log of a daemon that has ended is whole.
   const bool has_ended = daemon.state() == State::down;
   tell_status_watch(node);
-  watched.log->catch_up(has_ended);
+  if (has_ended || is_last_look) {
+    watched.log->read_all(has_ended);
+  } else {
+    watched.log->keep_up();
+  }
   read_assertions(node, has_ended);
   record_fatal_lines(node, Instant::max());
   if (has_ended && !watched.is_dismissed && !watched.has_exited && daemon.ended_unasked()) record_exit(node);
@@ -186,6 +190,8 @@ void Supervisor::became_ready(std::size_t node) {
 }
 
 void Supervisor::dismiss(std::size_t node) {
+  // What it has logged until now still counts.
+  if (!nodes_[node].is_dismissed) nodes_[node].log->read_all(/*has_ended=*/false);
   observe(node);
   nodes_[node].is_dismissed = true;
 }

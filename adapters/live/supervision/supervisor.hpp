@@ -40,8 +40,9 @@ class Supervisor {
   // Reports the log lines and assertions that decisions on the board wait for.
   void watch_logs(const std::shared_ptr<EventBoard>& board);
 
-  // Records what has happened to the node until now, with the excuses that hold now.
-  void observe(std::size_t node);
+  // Records what has happened to the node until now, with the excuses that hold now. The log of a running daemon is
+  // searched to its end only at the last look before the verdict, since that may take long.
+  void observe(std::size_t node, bool is_last_look = false);
   void before_start(std::size_t node);
   // Tells the daemon that is about to start where its assertions go.
   void direct_assertions(std::size_t node, DaemonSpec& spec);

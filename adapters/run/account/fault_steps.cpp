@@ -7,8 +7,8 @@
 #include <ranges>
 
 #include "history/base/phrases.hpp"
+#include "history/notes/fault_record.hpp"
 #include "history/notes/stored_fields.hpp"
-#include "nemesis/effects.hpp"
 #include "nemesis/episode_records.hpp"
 #include "nemesis/fault_timeline.hpp"
 #include "nemesis/story.hpp"
@@ -125,7 +125,7 @@ bool crashed_only_after(const History& history, const FaultRecord& fault, Instan
 // Returns nothing if the fault had done nothing by `end`.
 std::optional<FindingAccount::Step> start_step(const History& history, const InjectedFault& injected, Instant end) {
   const FaultRecord& fault = injected.record;
-  const bool was_idle = waits_for_calls(fault) && fault.stop.done.is_map() && !took_effect(fault);
+  const bool was_idle = waits_for_calls(fault) && fault.stop.done.is_map() && !fault.took_effect();
   if (Instant(injected.asked) > end || was_idle || crashed_only_after(history, fault, end)) return std::nullopt;
 
   Nodes victims = injected.decision.fault.nodes;

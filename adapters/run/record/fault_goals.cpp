@@ -27,7 +27,7 @@ struct FaultAttempt {
   std::string error;      // not empty: why it does not count as injected
   bool was_felt = false;  // the run ended before it could count the effect, but the leader or the clients showed one
 
-  [[nodiscard]] bool took_effect() const { return error.empty() && (was_felt || faultline::took_effect(fault)); }
+  [[nodiscard]] bool took_effect() const { return error.empty() && (was_felt || fault.took_effect()); }
   // A partition that the nodes talked past says how they did.
   [[nodiscard]] const Value& bypass() const { return fault.stop.done.get("bypassed"); }
   [[nodiscard]] bool was_bypassed() const { return bypass().is_string(); }
@@ -48,11 +48,6 @@ std::string blockage_by(const FaultRecord& fault, const FaultStep& step, Duratio
   return fmt::format("the {} fault blocked for {}", fault.kind_name, to_text(step.took()));
 }
 
-// Most faults count their effect when they end, such as the packets that a partition has dropped.
-bool is_unmeasured(const FaultRecord& fault) {
-  return !fault.stop.is_complete() || (fault.lasted_until_healing && fault.stop.done.is_null());
-}
-
 bool was_felt(const FaultRecord& fault, const reports::RunAccount& account) {
   const auto start = [](const reports::FaultAccount& one) { return one.band.from; };
   const auto own = std::ranges::lower_bound(account.faults, fault.start.invoked, {}, start);
@@ -67,7 +62,7 @@ FaultAttempts fault_attempts(const History& history, const reports::RunAccount& 
     if (!resolved || !fault.start.is_complete()) continue;
     const Schedule alone{.decisions = {{.when = Duration(), .lasts = {}, .fault = resolved.value()}}};
     FaultAttempt attempt{fault, packages_of(alone).front(), first_line_of(fault.start.error)};
-    attempt.was_felt = is_unmeasured(fault) && was_felt(fault, account);
+    attempt.was_felt = !fault.was_measured() && was_felt(fault, account);
     const std::string slow_start = blockage_by(fault, fault.start, time_limit);
     const std::string slow_stop = fault.lasted_until_healing ? "" : blockage_by(fault, fault.stop, time_limit);
     if (!slow_start.empty()) made.blockage = slow_start;
@@ -102,7 +97,9 @@ std::string why_in_vain(const Attempts& attempts) {
   if (injected == attempts.end()) return "it could not be injected: " + attempts.front()->error;
   const std::string refusal = first_line_of((*injected)->fault.refusal());
   if (!refusal.empty()) return "it returned an error: " + refusal;
-  return is_unmeasured((*injected)->fault) ? "the run ended before its effect was counted" : "it had no effect";
+  if ((*injected)->fault.start.done.get("with_data").is_list())
+    return "it had no effect, since its nodes had written no file in their data directories";
+  return (*injected)->fault.was_measured() ? "it had no effect" : "the run ended before its effect was counted";
 }
 
 TestGoal goal_of_attempts(std::string name, const Attempts& attempts) {
@@ -161,7 +158,7 @@ std::vector<TestGoal> goals_of_group(const std::string& group, const RunConfig& 
   if (attempts.empty()) goal.reason = "it " + never_injected(waits_for_trigger(group, faults), made);
   if (faults.required != RequiredFaults::none && (is_beyond_chance || goal.is_met()))
     goal.need = TestGoal::Need::required;
-  const auto was_measured = [](const FaultAttempt* one) { return was_injected(one) && !is_unmeasured(one->fault); };
+  const auto was_measured = [](const FaultAttempt* one) { return was_injected(one) && one->fault.was_measured(); };
   if (goal.count == 0 && !attempts.empty() && std::ranges::all_of(attempts, was_measured)) {
     for (const auto& extension : config.extensions) extension->explain_idle_group(config, goal);
   }
@@ -231,7 +228,7 @@ std::optional<TestGoal> goal_of_each_aim(const FaultAttempts& made) {
     if (!attempt.error.empty() || !(has_missed || attempt.fault.found_leader())) continue;
     ++goal.attempts;
     if (has_missed) {
-      kinds.insert(attempt.fault.kind_name);
+      kinds.insert(attempt.fault.name());
     } else {
       ++goal.count;
     }

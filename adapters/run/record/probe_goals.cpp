@@ -9,7 +9,7 @@
 #include <ranges>
 
 #include "history/base/phrases.hpp"
-#include "history/unreadable_reply.hpp"
+#include "results/reply_goals.hpp"
 #include "workloads/analyses.hpp"
 #include "workloads/service/service_watch.hpp"
 
@@ -49,22 +49,6 @@ std::optional<TestGoal> goal_of_redirects(const History& history) {
                                " has no path, so they would ask for /; this run kept the path");
   }
   return std::nullopt;
-}
-
-// Each of them is a refusal or damaged data, and only the user knows which.
-std::optional<TestGoal> goal_of_unclear_replies(const History& history) {
-  TestGoal goal{.area = TestGoal::Area::probe, .name = "unreadable replies", .need = TestGoal::Need::required};
-  std::optional<OperationIndex> first;
-  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
-    if (history.outcome(o) == Outcome::ok || !history.operation_extra(o, unclear_reply_field).is_string()) continue;
-    ++goal.attempts;
-    if (!first) first = o;
-  }
-  if (!first) return std::nullopt;
-  goal.reason = fmt::format("{} had no value, and may be refusals or damaged data, such as {}; {}", goal.attempts,
-                            history.operation_extra(*first, "error").to_string(),
-                            history.operation_extra(*first, unclear_reply_field).as_text());
-  return goal;
 }
 
 // A client waits for its answer, so slow nodes or a busy machine lower the rate. Faults lower it too, but only for a while.
@@ -157,7 +141,7 @@ std::vector<TestGoal> probe_goals(const RunConfig& config, const History& histor
   }
   if (const auto redirects = system.description ? goal_of_redirects(history) : std::nullopt)
     goals.push_back(*redirects);
-  if (const auto unclear = goal_of_unclear_replies(history)) goals.push_back(*unclear);
+  goals.append_range(goals_of_replies(history));
   if (const auto rate = goal_of_rate(config, history)) goals.push_back(*rate);
   if (is_supervised && config.concurrency < system.nodes)
     goals.push_back(goal_with_count(probe, "final reads through every node", 0, "there are fewer clients than nodes"));

@@ -8,60 +8,97 @@
 #include <map>
 #include <utility>
 
+#include "reports/run/fault_times.hpp"
+
 namespace faultline::runner {
 namespace {
 
-// A longer time that had counted against the limit would be a finding.
-constexpr const char* beyond_limit = "including time that did not count against the limit";
+using reports::FaultAccount;
+using Waits = std::vector<SystemEvent>;
 
-// Each failover is counted and timed. The row passes only if it has a limit, and one of them is known to have kept it.
-void add_failovers(Property& property, const reports::RunAccount& account, const std::vector<SystemEvent>& waits) {
-  bool has_kept_limit = std::ranges::count(waits, WaitResult::met, &SystemEvent::result) > 0;
+// Counts one time of a row that has a limit. A time beyond the limit is no evidence for it, so it is only an attempt.
+void add_time(Property& property, Duration time, bool is_cut_short = false) {
+  ++property.attempts;
+  if (time > property.limit) return;
+  if (!is_cut_short) ++property.count;
+  if (time <= property.slowest) return;
+  property.slowest = time;
+  property.is_slowest_cut_short = is_cut_short;
+}
+
+// Whether the majority had more to cope with than the clean loss of its leader. REQUIRES: the failover has a time.
+bool was_disturbed(const FaultAccount& own, Duration limit, const reports::RunAccount& account,
+                   const History& history) {
+  const bool is_clean_cut = own.band.kind != FaultKind::partition || own.band.cut == reports::Cut::both_ways;
+  if (!reports::takes_node_away(own.band) || !is_clean_cut) return true;
+  const Instant end = own.from + own.failover.value_or(Duration());
+  const auto interferes = [&](std::size_t index) {
+    const FaultAccount& other = account.faults[index];
+    const bool hits_only_former_leader =
+        !other.band.affected.empty() && std::ranges::includes(own.band.affected, other.band.affected);
+    const bool has_ended = other.to != no_time && other.to < own.from;
+    return reports::can_delay(other.band) && !has_ended &&
+           (!hits_only_former_leader || other.band.kind == FaultKind::membership);
+  };
+  // The former leader was back before the limit had passed, so the majority was not on its own for long enough.
+  const bool was_undone = own.to != no_time && reports::between(own.from, own.to) <= limit;
+  const auto is_failure = [&](const SystemEvent& event) {
+    return event.time < end && (event.is_finding() || !event.excuse.empty());
+  };
+  return was_undone || std::ranges::any_of(reports::faults_begun_by(account.faults, end), interferes) ||
+         std::ranges::any_of(system_events(history), is_failure);
+}
+
+// Whether the run has seen this failover outlast the limit, and has allowed for that: the nodes were still recovering
+// from an earlier fault, or Faultline itself did not run.
+bool was_allowed_for(const FaultAccount& fault, const Waits& waits) {
+  return std::ranges::any_of(waits, [&](const SystemEvent& wait) {
+    const bool overlaps =
+        wait.time < fault.from + fault.failover.value_or(Duration()) && wait.time + wait.waited > fault.from;
+    return overlaps && (wait.result == WaitResult::not_owed || wait.waited > wait.limit);
+  });
+}
+
+// The row passes only if it has a limit, and a failover is known to have kept it. One that has not kept it, although
+// nothing explains the delay, leaves the row in doubt. In place, each fault meets a healthy cluster, so no allowance counts.
+void add_failovers(Property& property, const reports::RunAccount& account, const History& history, const Waits& waits,
+                   bool is_in_place) {
+  const bool has_met_limit = std::ranges::contains(waits, WaitResult::met, &SystemEvent::result);
   // Rows of 0.6.0 and earlier have no limit, but one that has passed has waits with it.
-  if (property.limit == Duration() && property.count > 0 && has_kept_limit)
+  if (property.limit == Duration() && property.count > 0 && has_met_limit)
     property.limit = std::ranges::max(waits, {}, &SystemEvent::limit).limit;
   property.count = property.attempts = 0;
   property.slowest = {};
-  property.evidence.clear();
-  const reports::FaultAccount* slowest = nullptr;
-  for (const reports::FaultAccount& fault : account.faults) {
+  Duration unexplained{};
+  for (const FaultAccount& fault : account.faults) {
     if (!fault.has_failed_over) continue;
-    ++property.attempts;
-    has_kept_limit = has_kept_limit || (fault.failover && fault.failover <= property.limit);
-    if (slowest == nullptr || fault.failover > slowest->failover) slowest = &fault;
+    const Duration took = fault.failover.value_or(Duration());
+    if (property.limit == Duration() || (!fault.failover && !has_met_limit)) {
+      ++property.attempts;
+      property.slowest = std::max(property.slowest, took);
+      continue;
+    }
+    add_time(property, took);
+    if (took > property.limit && (is_in_place || !was_allowed_for(fault, waits)) &&
+        !was_disturbed(fault, property.limit, account, history))
+      unexplained = std::max(unexplained, took);
   }
-  if (slowest != nullptr) property.slowest = slowest->failover.value_or(Duration());
   if (property.limit == Duration()) return;
-  if (slowest == nullptr) {
+  if (property.attempts > 0) {
+    property.lack = "another fault or a busy machine may have delayed each failover";
+  } else {
     property.lack =
         account.leader_changes() > 0 ? "no new leader served while a fault held the former one" : no_failover_seen;
-  } else if (!has_kept_limit) {
-    property.lack = "the limit did not apply under these faults";
-  } else {
-    property.count = property.attempts;
-    if (property.slowest > property.limit) property.evidence = beyond_limit;
-    if (slowest->lacked_other_node) property.evidence = "including time in which another node was away";
   }
-}
-
-// In place, each fault meets a healthy cluster, so no earlier fault excuses a slow failover. It still proves nothing
-// against the majority if the clients were waiting for the former leader, or if Faultline itself did not run.
-void doubt_slow_failover(Property& property, const reports::RunAccount& account) {
-  Duration slowest{};
-  for (const reports::FaultAccount& fault : account.faults) {
-    const FaultKind kind = fault.band.kind;
-    const bool takes_node_away = kind == FaultKind::partition || kind == FaultKind::kill || kind == FaultKind::pause;
-    if (fault.has_failed_over && takes_node_away && !fault.lacked_other_node)
-      slowest = std::max(slowest, fault.failover.value_or(Duration()));
-  }
-  if (property.limit == Duration() || slowest <= property.limit || !property.doubt.empty()) return;
+  if (unexplained == Duration() || !property.doubt.empty()) return;
   property.doubt = fmt::format(
       "the clients waited {} for a failover, but it is not proved that the majority was the slow part; raise --rate "
       "and --concurrency, or use --max-outage, which counts any wait",
-      to_text(slowest));
+      to_text(unexplained));
 }
 
-void add_recoveries(Property& property, const reports::RunAccount& account, const std::vector<SystemEvent>& waits) {
+// The limit holds once the faults are undone, whereas these times include the undoing. So a longer one is no finding.
+void add_recoveries(Property& property, const reports::RunAccount& account, const Waits& waits) {
   property.count = property.attempts = 0;
   property.slowest = {};
   // Only the check at the end names no nodes. Without it, the last fault may be the one that the cluster did not survive.
@@ -70,24 +107,23 @@ void add_recoveries(Property& property, const reports::RunAccount& account, cons
   };
   const auto final_check = std::find_if(waits.rbegin(), waits.rend(), is_final_check);
   if (final_check == waits.rend()) return;
-  property.count = property.attempts = 1;
-  property.slowest = account.unserved_healing + final_check->waited;
-  for (const reports::Recovery& recovery : account.recoveries) {
-    ++property.attempts;
-    if (recovery.took) ++property.count;
-    property.slowest = std::max(property.slowest, recovery.took.value_or(Duration()));
-  }
+  property.limit = final_check->limit;
+  add_time(property, account.unserved_healing + final_check->waited);
+  for (const reports::Recovery& recovery : account.recoveries)
+    add_time(property, recovery.took.value_or(Duration()), !recovery.took || recovery.is_cut_short);
   // One node may take longer than the cluster, and the probes of the last check are not in the history.
   for (const SystemEvent& wait : waits) {
-    if (wait.result == WaitResult::met) property.slowest = std::max(property.slowest, wait.waited);
+    if (wait.result != WaitResult::met || wait.waited <= property.slowest || wait.waited > property.limit) continue;
+    property.slowest = wait.waited;
+    property.is_slowest_cut_short = false;
   }
-  const bool is_over_limit = property.slowest > final_check->limit;
-  property.evidence = is_over_limit ? beyond_limit : "";
+  if (property.count == 0) property.lack = "it served again, but a slow healing or a busy machine used up the limit";
 }
 
-void add_longest_outage(Property& property, const reports::RunAccount& account, const std::vector<SystemEvent>& waits) {
+void add_longest_outage(Property& property, const reports::RunAccount& account, const Waits& waits) {
   property.slowest = account.longest_write_wait.lasted;
   for (const SystemEvent& wait : waits) {
+    property.limit = wait.limit;
     // Its finding has this figure, which includes the probes of the recovery check.
     if (wait.result != WaitResult::met) property.slowest = wait.waited;
     if (wait.result != WaitResult::met) continue;
@@ -101,14 +137,14 @@ void add_longest_outage(Property& property, const reports::RunAccount& account, 
 }  // namespace
 
 void add_figures(std::vector<Property>& properties, const History& history, const reports::RunAccount& account) {
-  std::map<std::string, std::vector<SystemEvent>> waits;
+  std::map<std::string, Waits> waits;
   for (SystemEvent& wait : system_events(history, SystemEvent::Kind::expectation))
     waits[wait.what].push_back(std::move(wait));
   const bool is_in_place = std::ranges::count(properties, "healed", &Property::id) > 0;
   for (Property& property : properties) {
     const std::string& id = property.id;
-    if (id == "failover") add_failovers(property, account, waits[id]);
-    if (id == "failover" && is_in_place) doubt_slow_failover(property, account);
+    if (id == "failover" || id == "recovery") property.evidence.clear();  // Earlier versions stored a remark there.
+    if (id == "failover") add_failovers(property, account, history, waits[id], is_in_place);
     if (id == "recovery") add_recoveries(property, account, waits[id]);
     if (id == "outage") add_longest_outage(property, account, waits[id]);
   }

@@ -36,7 +36,8 @@ Property stated_failover(const RunConfig& config) {
     property.claim = "A majority fails over within " + to_text(*limit);
     if (blindness_of(config).empty()) property.limit = *limit;
   } else {
-    property.lack = "it has no limit; set fails-over-within";
+    property.lack = "it has no limit";
+    if (blindness_of(config).empty()) property.remedy = {"fails-over-within", "10s"};
   }
   if (const std::string blindness = blindness_of(config); !blindness.empty()) property.lack = blindness;
   return property;
@@ -46,16 +47,20 @@ Property stated_failover(const RunConfig& config) {
 std::vector<Property> stated_by_status(const SystemConfig& system, const ProbeRecord& record) {
   const auto status = system.description ? system.description->node.status.value_or(systems::StatusDescription())
                                          : systems::StatusDescription();
-  const auto lack = [&](bool is_described, const char* fields, const char* otherwise) {
-    return is_described || !system.description ? record.why_unchecked(otherwise)
-                                               : fmt::format("add {} to [node] status", fields);
+  const auto needing = [&](const char* fields, bool is_described, Property property) {
+    property.lack = record.why_unchecked(property.lack.c_str());
+    if (is_described || !system.description) return property;
+    property.lack = "the nodes are not asked";
+    property.remedy.edit = fmt::format("add {} to [node] status", fields);
+    return property;
   };
   const bool has_positions = !status.role.empty() && !(status.applied.empty() && status.commit.empty());
   const bool has_terms = !status.term.empty() || !status.log.empty();
-  return {stated("catch-up", "comparison", lack(has_positions, "`role` and `applied`", "too few sound nodes answered")),
-          stated("replicas", "comparison",
-                 lack(!status.digest.empty(), "`digest`", "too few sound nodes were seen at one position")),
-          stated("raft", "status sample", lack(has_terms, "`role` and `term`", "no status sample has a term"))};
+  return {
+      needing("`role` and `applied`", has_positions, stated("catch-up", "comparison", "too few sound nodes answered")),
+      needing("`digest`", !status.digest.empty(),
+              stated("replicas", "comparison", "too few sound nodes were seen at one position")),
+      needing("`role` and `term`", has_terms, stated("raft", "status sample", "no status sample has a term"))};
 }
 
 bool can_show_lost_writes(const RunConfig& config) {
@@ -199,14 +204,15 @@ service::WatchOptions watch_options(const RunConfig& config, std::vector<NodeNam
   const SystemConfig& system = config.system;
   const auto& described = system.description;
   const auto status = described ? described->node.status : std::nullopt;
-  // A position that comes from a log or from messages lags.
-  const bool has_probed_positions = !described || (status && status->log.empty() && described->node.shows_position());
+  // A position or a role that comes from a log or from messages lags.
+  const bool is_probed = !system.row->facts.infers_status && (!described || (status && status->log.empty()));
   return {.nodes = std::move(nodes),
           .workers = config.concurrency,
           .limits = {system.recovery_limit, system.failover_limit, system.outage_limit},
           .before = before_faults,
           .blindness = blindness_of(config),
-          .has_exact_positions = !system.row->facts.infers_status && has_probed_positions};
+          .has_exact_positions = is_probed && (!described || described->node.shows_position()),
+          .has_exact_roles = is_probed && (!status || !status->role.empty())};
 }
 
 void show_nodes(service::ServiceWatch& watch, const std::vector<NodeView>& views, Instant now) {

@@ -1,6 +1,7 @@
 
 #include <array>
 
+#include "fault_evidence.hpp"
 #include "history/notes/fault_record.hpp"
 
 namespace faultline {
@@ -30,6 +31,20 @@ Duration FaultStep::took() const {
 
 bool FaultRecord::works_while_starting() const {
   return is_one_of({FaultKind::restart, FaultKind::upgrade, FaultKind::membership, FaultKind::action});
+}
+
+bool FaultRecord::cuts_power() const { return parameter("disk").is_string() && parameter("disk") != Value("keep"); }
+
+bool FaultRecord::took_effect() const {
+  if (!was_injected() || stop.done.get("bypassed").is_string()) return false;
+  // Only a world that can see the nodes' files lists those with data.
+  if (start.done.get("with_data").is_list())
+    return count("with_data") + count("rolled_back_pages") + count("undone_entries") > 0;
+  return std::ranges::any_of(evidence_of(kind_name), [this](const Evidence& one) { return count(one.counter) > 0; });
+}
+
+bool FaultRecord::was_measured() const {
+  return !evidence_of(kind_name).empty() && (stop.done.is_map() || start.done.get("with_data").is_list());
 }
 
 std::int64_t FaultRecord::count(std::string_view counter) const {
@@ -85,6 +100,20 @@ bool FaultRecord::connects(const std::string& a, const std::string& b) const {
     return found != grudge.end() && found->second.contains(sender);
   };
   return !drops(a, b) && !drops(b, a);
+}
+
+std::optional<double> slight_drift(const Value& clock_fault) {
+  constexpr double most = 1.25;
+  const Value &parameters = clock_fault.get("parameters"), &rate = parameters.get("rate");
+  if (parameters.get("change") != Value("rate")) return std::nullopt;
+  if (rate == Value(1)) return 0.0;
+  if (!rate.is_real() || rate.as_real() > most || rate.as_real() < 1 / most) return std::nullopt;
+  return std::max(rate.as_real(), 1 / rate.as_real()) - 1;
+}
+
+bool upsets_timers(const Value& clock_fault) {
+  const Value& clock = clock_fault.get("parameters").get("clock");
+  return clock.is_string() && clock != Value("wall") && !slight_drift(clock_fault);
 }
 
 }  // namespace faultline

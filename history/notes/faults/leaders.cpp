@@ -12,15 +12,6 @@
 namespace faultline {
 namespace {
 
-// What one node has said of itself.
-struct RoleSample {
-  std::string node;
-  bool leads = false;
-  std::optional<std::int64_t> term;
-  EventIndex note = none;
-  Instant time = no_time;
-};
-
 std::string leader_name(const Value& name) { return name.is_null() ? "" : bare_text(name); }
 
 // JSON encoders of protocol buffers write 64-bit integers as text.
@@ -30,7 +21,7 @@ std::optional<std::int64_t> term_in(const Value& value) {
 }
 
 // Reads only the fields that it needs, since a long run has very many samples.
-std::vector<RoleSample> role_samples(const History& history, std::string_view function) {
+std::vector<RoleSample> samples_noted_as(const History& history, std::string_view function) {
   std::vector<RoleSample> samples;
   for (const EventIndex note : history.notes()) {
     if (history.functions()[history.function(note)] != function) continue;
@@ -117,9 +108,14 @@ void date_by_answers(std::vector<Leadership>& list, const History& history) {
 
 }  // namespace
 
+std::vector<RoleSample> role_samples(const History& history) {
+  auto probed = samples_noted_as(history, to_note({.kind = SystemEvent::Kind::status}).f);
+  return probed.empty() ? samples_noted_as(history, "member") : probed;
+}
+
 std::vector<Leadership> sampled_leaderships(const History& history) {
-  auto probed = leaderships_in(role_samples(history, to_note({.kind = SystemEvent::Kind::status}).f));
-  return probed.empty() ? leaderships_in(role_samples(history, "member")) : probed;
+  auto probed = leaderships_in(samples_noted_as(history, to_note({.kind = SystemEvent::Kind::status}).f));
+  return probed.empty() ? leaderships_in(samples_noted_as(history, "member")) : probed;
 }
 
 std::vector<Leadership> leaderships(const History& history) {

@@ -28,6 +28,17 @@ std::vector<Leadership> leaderships(const History& history);
 // The same without the clients' answers, so it takes no time that grows with their number.
 std::vector<Leadership> sampled_leaderships(const History& history);
 
+// What one node has said of itself.
+struct RoleSample {
+  std::string node;
+  bool leads = false;
+  std::optional<std::int64_t> term;
+  EventIndex note = none;
+  Instant time = no_time;
+};
+// In order of time: those of the status probe, or else those in the notes about the members of a deployment.
+std::vector<RoleSample> role_samples(const History& history);
+
 // When each leader was first seen in its term, which may be in an answer before its status was sampled.
 std::map<std::pair<std::string, std::int64_t>, Instant> first_sightings(const History& history);
 

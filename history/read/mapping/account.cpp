@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "history/unreadable_reply.hpp"
 #include "vocabulary.hpp"
 
 namespace faultline::mapped {
@@ -130,6 +131,7 @@ std::optional<Remark> missing_key_errors(const History& history, const Mapping& 
     const std::string text = missing_key_text(error);
     const auto decides = [&](const Entry& entry) { return is_outcome(entry.role) && matches(entry.word, error); };
     if (text.empty() || std::ranges::any_of(mapping.entries, decides)) continue;
+    if (history.operation_extra(o, listed_refusal_field) == Value(true)) continue;
     errors.add(text);
     if (pattern.empty() && other != nullptr) error_entry = fmt::format("error={},", quoted_word(word_of(other->first)));
     if (pattern.empty()) pattern = quoted_word(is_word(error) ? text : "*" + text + "*");

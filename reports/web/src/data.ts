@@ -52,6 +52,7 @@ export interface Data {
   event: Uint32Array;       // of the invocation
   completion: Uint32Array;  // 0 if there is none
   line: Uint32Array;        // of the invocation, 0 if unknown
+  completionLine: Uint32Array;
   mark: Uint8Array;         // see below
   byLane: LaneIndex;        // of all operations
   laneNames: string[];
@@ -163,6 +164,7 @@ function readEvents(header: Header, columns: Map<string, Reader>, d: Data): void
       d.end[o] = Math.max(now, d.begin[o]!);
       d.outcome[o] = kind - 1;
       d.completion[o] = event;
+      d.completionLine[o] = line;
     }
   }
 }
@@ -221,7 +223,7 @@ export function decode(bytes: Uint8Array): Data {
     header, count: n,
     begin: new Float64Array(n), end: new Float64Array(n), outcome: new Uint8Array(n), lane: new Uint32Array(n),
     process: new Float64Array(n), f: new Uint16Array(n), key: new Uint32Array(n), node: new Uint16Array(n), error: new Uint32Array(n),
-    input: empty, output: empty, event: new Uint32Array(n), completion: new Uint32Array(n), line: new Uint32Array(n),
+    input: empty, output: empty, event: new Uint32Array(n), completion: new Uint32Array(n), line: new Uint32Array(n), completionLine: new Uint32Array(n),
     mark: new Uint8Array(n), byLane: {start: new Uint32Array(0), ops: new Uint32Array(0)}, laneNames: [], anomalyOf: new Map(),
   };
   readEvents(header, columns, d);

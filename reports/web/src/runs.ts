@@ -102,16 +102,23 @@ class State {
     if (text !== location.hash.slice(1)) history.replaceState(null, '', text ? `#${text}` : location.pathname);
   }
 
+  matches(texts: (string | null)[]): boolean {
+    const text = texts.join(' ').toLowerCase();
+    return this.query.toLowerCase().split(/\s+/).every(word => text.includes(word));
+  }
+
+  shownPages(): Page[] {
+    return (this.list?.pages ?? []).filter(page => (!this.tone || page.tone === this.tone) && this.matches([page.path, page.subject, page.headline]));
+  }
+
   shown(): Run[] {
-    const wanted = this.query.toLowerCase().split(/\s+/).filter(word => word !== '');
     const runs = (this.list?.runs ?? []).filter(run => {
       if (this.tone && tone(run) !== this.tone) return false;
       if (this.workload && run.workload !== this.workload) return false;
       if (this.target && run.target !== this.target) return false;
       if (this.fault && !faultsOf(run).includes(this.fault)) return false;
       if (this.anomaly && !run.classes.includes(this.anomaly)) return false;
-      const text = [run.path, words(run), run.reason, run.sentences, ...run.classes, run.target, run.workload, run.seed, run.utc, ...faultsOf(run)].join(' ').toLowerCase();
-      return wanted.every(word => text.includes(word));
+      return this.matches([run.path, words(run), run.reason, run.sentences, ...run.classes, run.target, run.workload, run.seed, run.utc, ...faultsOf(run)]);
     });
     const column = columns.find(c => c.name === this.sort) ?? columns[columns.length - 1]!;
     const sign = this.down ? -1 : 1;
@@ -182,7 +189,7 @@ function going(): VNode | null {
 
 // The pages of nights, hunts, suites and checked histories. Old ones are folded, unless they have failed.
 function pages(): VNode | null {
-  const all = state.list?.pages ?? [];
+  const all = state.shownPages();
   if (all.length === 0) return null;
   const isShown = (page: Page, i: number) => i < most_pages || page.tone !== 'good';
   const list = (some: Page[]) => html`<ul class="pages">${some.map(page => html`<li key=${page.path}>
@@ -306,7 +313,7 @@ function draw(): void {
   const dir = document.getElementById('dir');
   if (dir) dir.textContent = state.list ? state.list.dir : '';
   render(html`${state.problem ? html`<p class="problem" role="alert">${state.problem}</p>` : ''}
-    ${going()}${pages()}${controls()}${trend(runs.filter(isJudged))}${comparison()}${table(runs.filter(isJudged))}${unjudged(runs.filter(run => !isJudged(run)))}
+    ${going()}${controls()}${pages()}${trend(runs.filter(isJudged))}${comparison()}${table(runs.filter(isJudged))}${unjudged(runs.filter(run => !isJudged(run)))}
     ${state.list && state.list.left_out > 0 ? html`<p class="soft">${grouped(state.list.left_out)} older valid runs are left out.</p>` : ''}`, root);
   document.documentElement.dataset['drawn'] = String(runs.length);
 }

@@ -72,7 +72,9 @@ export function details(d: Data, o: number): Detail[] {
   add('began', moment(d, d.begin[o]!));
   if (d.outcome[o] !== OPEN) add('took', span(d, d.end[o]! - d.begin[o]!));
   const completion = d.completion[o]! > 0 ? ` to ${d.completion[o]}` : '';
-  add('events', `${d.event[o]}${completion}${d.line[o] ? `, line ${d.line[o]}` : ''}`);
+  // A sentence cites the line of the completion.
+  const lines = d.completionLine[o]! > d.line[o]! ? `, lines ${d.line[o]} and ${d.completionLine[o]}` : `, line ${d.line[o]}`;
+  add('events', `${d.event[o]}${completion}${d.line[o] ? lines : ''}`);
   const which = d.anomalyOf.get(o);
   if (which === undefined) return list;
   const anomaly = d.header.anomalies[which]!;

@@ -58,7 +58,7 @@ class MissingFaults(AsAUser):
         result = self.valid('', 6)
         self.assertEqual({fault['kind'] for fault in result['faults']}, {'partition', 'kill', 'pause'})
         self.sh('faultline report runs/latest')
-        self.assertRegex(' '.join(self.said.split()), f'not tested: clock .{NO_CLOCKS}')
+        self.assertRegex(' '.join(self.said.split()), f'not tested: .*clock faults.* next: to test clock faults: {NO_CLOCKS}')
 
     def test_a_suite_tells_what_the_machine_lacks_from_what_does_not_apply(self):
         self.deny('ptrace')

@@ -1,4 +1,5 @@
 """The check of consistency, with which every live test ends, can fail."""
+import json
 import re
 import unittest
 
@@ -17,7 +18,9 @@ class Consistency(AsAUser):
                 ('summary.md', '✓', '–', 'summary.md has 0 passed checks'),
                 ('junit.xml', 'failures="0"', 'failures="1"', 'junit.xml counts 1 failures'),
                 ('verdict.json', r'"held",\s+"details": \[', '"broken", "details": ["finding: crashed", ', 'crashed is cited'),
-                ('verdict.json', r'"faults": \[', '"faults": [{"kind": "kill", "count": 3, "came": false}', 'never injected')):
+                ('verdict.json', r'"faults": \[', '"faults": [{"kind": "kill", "count": 3, "came": false}', 'never injected'),
+                ('verdict.json', 'slowest [^"]*', 'slowest 31 s', 'has passed, but with'),
+                ('summary.md', ' on 10 keys', ' on 10 keys, under 1 fault', '1 faults are counted')):
             with self.subTest(problem):
                 path = f'runs/latest/{name}'
                 text = self.read(path)
@@ -26,6 +29,15 @@ class Consistency(AsAUser):
                 found = consistent_runs.problems(self.folder)
                 self.write(path, text)
                 self.assertIn(problem, '\n'.join(found))
+
+    def test_a_total_that_includes_a_fault_without_effect_is_found(self):
+        clock = {'kind': 'clock', 'nodes': ['n1']}
+        self.write('run/summary.md', 'No wrong answer in 9 operations, under 1 fault.')
+        for reads, count in ((0, 1), (7, 0)):
+            notes = [{'type': 'info', 'process': -1, 'f': f, 'value': {**clock, 'done': {'clock_reads': reads}}}
+                     for f in ('start-clock', 'stop-clock')]
+            self.write('run/history.jsonl', ''.join(json.dumps(note, separators=(',', ':')) + '\n' for note in notes))
+            self.assertEqual(len(list(consistent_runs.effects(self.folder / 'run', {}))), count)
 
 
 if __name__ == '__main__':

@@ -8,6 +8,8 @@
 #include "adapters/features/suite/presets/landmarks.hpp"
 #include "workloads/recovery.hpp"
 
+#include <algorithm>
+
 namespace faultline::runner {
 namespace {
 
@@ -138,6 +140,96 @@ TEST_F(Failover, AWallClockThatWasAheadAndIsRightAgainExcusesNothing) {
   start(cut());
   ask({"n2", "n3"}, 16);
   EXPECT_TRUE(check().outage);
+}
+
+Fault drift_of_all_clocks(double rate) {
+  return {.kind = "clock",
+          .nodes = {"n1", "n2", "n3"},
+          .parameters = Value::map({{"clock", "both"}, {"change", "rate"}, {"rate", rate}})};
+}
+
+TEST_F(Failover, ASlightDriftInTheMiddleOfAFailoverDoesNotRestartItsTimer) {
+  start(cut());
+  ask({"n2", "n3"}, 2);
+  start(drift_of_all_clocks(0.999));
+  ask({"n2", "n3"}, 1);
+  stop(drift_of_all_clocks(0.999));
+  ask({"n2", "n3"}, 2);
+  EXPECT_TRUE(check().outage);
+}
+
+TEST_F(Failover, ASlightDriftLengthensTheLimitByItsShare) {
+  service::FaultState state({"n1", "n2", "n3"}, {seconds(10), seconds(4)});
+  for (const Fault& fault : {cut(), drift_of_all_clocks(0.8)}) {
+    for (const EventType type : {EventType::invoke, EventType::info})
+      state.see_note({.type = type, .f = "start-" + fault.kind, .value = to_value(fault)});
+  }
+  EXPECT_EQ(state.duty().drift, seconds(1));
+}
+
+TEST_F(Failover, AStepOfTheWallClockInTheMiddleOfAFailoverDoesNotRestartItsTimer) {
+  start(cut());
+  ask({"n2", "n3"}, 2);
+  start(clock_step("wall", "3600s"));
+  stop(clock_step("wall", "3600s"));
+  ask({"n2", "n3"}, 3);
+  EXPECT_TRUE(check().outage);
+}
+
+TEST_F(Failover, AClockThatRanAtAFifthExcusesOnlyAMajorityThatHasItsNode) {
+  const auto is_owed_after_skew_of = [](const char* node) {
+    service::FaultState state({"n1", "n2", "n3"}, {seconds(10), seconds(3)});
+    Fault skew = drift_of_all_clocks(0.2);
+    skew.nodes = {node};
+    for (const auto& [f, fault] : {std::pair("start-clock", skew), {"stop-clock", skew}, {"start-partition", cut()}}) {
+      for (const EventType type : {EventType::invoke, EventType::info})
+        state.see_note({.type = type, .f = f, .value = to_value(fault)});
+    }
+    return state.duty().is_promised;
+  };
+  EXPECT_TRUE(is_owed_after_skew_of("n1"));
+  EXPECT_FALSE(is_owed_after_skew_of("n2"));
+}
+
+TEST_F(Failover, ADiskFaultThatMetNoCallLeavesNoAllowance) {
+  const Fault errors{.kind = "io_error", .nodes = {"n2"}};
+  start(errors);
+  note("stop-io_error", errors, {}, Value::map({{"io_errors", 0}}));
+  start(cut());
+  ask({"n2", "n3"}, 6);
+  EXPECT_TRUE(check().outage);
+}
+
+TEST_F(Failover, ARecoveryIsOwedUnderASlightDrift) {
+  start(drift_of_all_clocks(1.001));
+  ask({"n1", "n2", "n3"}, 14);
+  EXPECT_TRUE(check().outage);
+}
+
+// The only write hangs from the start, so no request fails after the limit.
+TEST_F(Failover, AMajorityThatStillHasNoLeaderAfterTheLimitHasBrokenIt) {
+  const auto has_broken = [](const char* role_of_n2, bool has_exact_roles) {
+    service::ServiceWatch watch({.nodes = {"n1", "n2", "n3"},
+                                 .workers = 3,
+                                 .limits = {seconds(10), seconds(3)},
+                                 .before = {.writes = Availability::Level::somewhere},
+                                 .has_exact_roles = has_exact_roles});
+    watch.see_nodes({{"n1", true, NodeStatus{.role = "leader", .term = 1}}}, Instant());
+    for (const EventType type : {EventType::invoke, EventType::info})
+      watch.see(
+          {.type = type, .process = nemesis_process, .f = "start-partition", .value = to_value(cut()), .time = {}});
+    watch.see({.process = 1, .f = "write", .key = "r", .value = 1, .time = {}});
+    for (Instant now; now < Instant(seconds(4)); now += std::chrono::milliseconds(100)) {
+      watch.see_nodes({{"n2", true, NodeStatus{.role = role_of_n2, .term = 2}, now},
+                       {"n3", true, NodeStatus{.role = "follower", .term = 2}, now}},
+                      now);
+    }
+    return std::ranges::any_of(watch.finish(History()), &SystemEvent::is_finding);
+  };
+  EXPECT_TRUE(has_broken("candidate", true));
+  EXPECT_FALSE(has_broken("leader", true));
+  EXPECT_FALSE(has_broken("", true));
+  EXPECT_FALSE(has_broken("candidate", false));
 }
 
 TEST_F(Failover, AMonotonicClockThatSteppedBackExcusesIt) {

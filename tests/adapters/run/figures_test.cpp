@@ -11,6 +11,7 @@
 #include "adapters/run/record/run_figures.hpp"
 #include "fake_run.hpp"
 #include "nemesis/effects.hpp"
+#include "reports/properties/property_list.hpp"
 #include "tests/support/cases.hpp"
 #include "tests/support/stored_verdict.hpp"
 
@@ -123,7 +124,7 @@ class PrintedRun {
     return row.count;
   }
 
-  // Returns for how many outages another fault had begun at about the same time.
+  // Returns for how many outages another fault had begun at about the same time. Only those may lack their cause.
   [[nodiscard]] std::size_t expect_true_causes() const {
     const reports::RunAccount account = reports::run_account(history_);
     std::size_t contested = 0;
@@ -136,7 +137,9 @@ class PrintedRun {
       const auto is_near = [&](const reports::FaultAccount& fault) {
         return std::chrono::abs(fault.from - lapse->from) < 200ms;
       };
-      contested += std::ranges::count_if(account.faults, is_near) > 1 ? 1 : 0;
+      const bool is_contested = std::ranges::count_if(account.faults, is_near) > 1;
+      contested += is_contested ? 1 : 0;
+      if (is_contested && !outage.fault) continue;
       EXPECT_EQ(outage.fault, lapse->cause) << to_text(outage.from.time_since_epoch()) << ": " << outage.sentence();
     }
     return contested;
@@ -160,7 +163,7 @@ class PrintedRun {
     EXPECT_LE(cluster_.applied_faults() - row_of("faults").attempts, ending_ == FakeEnding::second_interrupt ? 1U : 0U);
     EXPECT_EQ(terminal_.find("partition (it had no effect"), std::string::npos);
     if (const std::size_t said = terminal_.find(", under "); said != std::string::npos) {
-      EXPECT_EQ(std::stoul(terminal_.substr(said + 8)), cluster_.applied_faults());
+      EXPECT_EQ(std::stoul(terminal_.substr(said + 8)), row_of("faults").count);
     }
   }
 
@@ -280,22 +283,74 @@ TEST(PrintedFigures, AnOutageOverTheLimitDoesNotPassBecauseFaultlineItselfWasPau
   EXPECT_TRUE(is_unknown_after(3600ms));
 }
 
-TEST(PrintedFigures, AFailoverInPlaceThatIsOverTheLimitDoesNotPassForLackOfProof) {
-  const auto is_unknown_after = [](FaultKind kind, Duration failover, const char* other_row) {
-    std::vector<Property> rows{{.id = "failover", .limit = 500ms}, {.id = other_row}};
-    reports::RunAccount account;
-    reports::FaultAccount& fault = account.faults.emplace_back();
-    fault.band.kind = kind;
-    fault.has_failed_over = true;
-    fault.failover = failover;
-    add_figures(rows, History(), account);
-    return rows.front().makes_unknown();
+// A fault on n1 at 10 s, with a failover of this length.
+reports::FaultAccount failover_under(FaultKind kind, Duration took) {
+  return {.band = {.kind = kind, .affected = {"n1"}, .cut = reports::Cut::both_ways},
+          .from = Instant(10s),
+          .has_failed_over = true,
+          .failover = took};
+}
+
+Property failover_row(const reports::RunAccount& account, const History& history = {},
+                      const char* other_row = "faults") {
+  std::vector<Property> rows{{.id = "failover", .unit = "time", .limit = 500ms}, {.id = other_row}};
+  add_figures(rows, history, account);
+  return rows.front();
+}
+
+TEST(PrintedFigures, AFailoverOverTheLimitThatNothingExplainsDoesNotPassForLackOfProof) {
+  EXPECT_TRUE(failover_row({.faults = {failover_under(FaultKind::partition, 1830ms)}}).makes_unknown());
+  EXPECT_FALSE(failover_row({.faults = {failover_under(FaultKind::partition, 400ms)}}).makes_unknown());
+  // A leader whose packets are late need not be replaced in time.
+  EXPECT_FALSE(failover_row({.faults = {failover_under(FaultKind::packet, 1830ms)}}).makes_unknown());
+}
+
+TEST(PrintedFigures, OnlyAFaultThatCanDelayTheMajorityExplainsASlowFailover) {
+  const auto is_explained_by = [](const reports::FaultBand& other) {
+    return !failover_row(
+                {.faults = {failover_under(FaultKind::partition, 1830ms), {.band = other, .from = Instant(11s)}}})
+                .makes_unknown();
   };
-  EXPECT_TRUE(is_unknown_after(FaultKind::partition, 1830ms, "healed"));
-  EXPECT_FALSE(is_unknown_after(FaultKind::partition, 400ms, "healed"));
-  // A leader whose packets are late need not be replaced in time. In other runs, an earlier fault may be the reason.
-  EXPECT_FALSE(is_unknown_after(FaultKind::packet, 1830ms, "healed"));
-  EXPECT_FALSE(is_unknown_after(FaultKind::partition, 1830ms, "faults"));
+  EXPECT_TRUE(is_explained_by({.kind = FaultKind::pause, .affected = {"n2"}}));
+  EXPECT_TRUE(is_explained_by({.kind = FaultKind::clock, .affected = {"n2"}, .upsets_timers = true}));
+  EXPECT_FALSE(is_explained_by({.kind = FaultKind::clock, .affected = {"n2"}}));
+  EXPECT_FALSE(is_explained_by({.kind = FaultKind::kill, .affected = {"n1"}}));
+  EXPECT_FALSE(is_explained_by({.kind = FaultKind::slow_disk, .affected = {"n2"}, .had_no_effect = true}));
+}
+
+TEST(PrintedFigures, AFailoverWithinAnAllowanceIsNoEvidenceAndInPlaceThereIsNone) {
+  History history;
+  ASSERT_TRUE(history.append(to_note({.kind = SystemEvent::Kind::expectation,
+                                      .time = Instant(10s),
+                                      .what = "failover",
+                                      .waited = 1800ms,
+                                      .result = WaitResult::met,
+                                      .limit = 500ms})));
+  reports::RunAccount account{.faults = {failover_under(FaultKind::partition, 1830ms)}};
+  EXPECT_EQ(failover_row(account, history).state(), Property::State::not_tested);
+  EXPECT_FALSE(failover_row(account, history).makes_unknown());
+  EXPECT_TRUE(failover_row(account, history, "healed").makes_unknown());
+
+  account.faults.push_back(failover_under(FaultKind::kill, 300ms));
+  account.faults.back().from = Instant(20s);
+  const Property row = failover_row(account, history);
+  EXPECT_EQ(row.state(), Property::State::held);
+  EXPECT_EQ(reports::property_details(row).front(),
+            "1 time; slowest 300 ms; 1 more not counted, because of other faults or load");
+}
+
+TEST(PrintedFigures, ARecoveryIsShownOnlyWithinItsLimitAndAsALowerBoundIfItWasCutShort) {
+  History history;
+  ASSERT_TRUE(history.append(to_note({.kind = SystemEvent::Kind::expectation,
+                                      .time = Instant(60s),
+                                      .what = "recovery",
+                                      .waited = 5ms,
+                                      .result = WaitResult::met,
+                                      .limit = 5s})));
+  std::vector<Property> rows{{.id = "recovery", .unit = "time"}};
+  add_figures(rows, history, {.recoveries = {{.took = 6s}, {.took = 3070ms, .is_cut_short = true}}});
+  EXPECT_EQ(reports::property_details(rows.front()).front(),
+            "1 time; slowest at least 3.07 s; 2 more not counted, because of other faults or load");
 }
 
 }  // namespace

@@ -14,6 +14,7 @@
 #include "history/notes/causes/rust_names.hpp"
 #include "history/notes/raft/raft_rules.hpp"
 #include "history/notes/stored_fields.hpp"
+#include "nemesis/effects.hpp"
 #include "reports/stored/fields.hpp"
 #include "reports/stored/verdict.hpp"
 #include "reports/words.hpp"
@@ -116,11 +117,9 @@ Finding without_evidence(Finding finding) {
 
 // It takes the place of the packages that were asked for and draw its kind. One that drew nothing stays, as asked for in vain.
 void add_seen(Record& record, FaultSeen seen) {
-  const Kind* kind = find_kind(seen.kind);
   std::erase_if(record.faults, [&](const FaultSeen& asked) {
     const auto package = find_package(asked.kind);
-    return asked.count == 0 && (asked.kind == seen.kind || (package && package.value()->kind == seen.kind) ||
-                                (kind != nullptr && kind->package == asked.kind));
+    return asked.count == 0 && (asked.kind == seen.kind || (package && is_counted_for(seen.kind, *package.value())));
   });
   record.faults.push_back(std::move(seen));
 }
@@ -185,7 +184,10 @@ void read_live(Record& record, const Value& object, bool is_of_hunt) {
     add_seen(record, {as_string(fault.get("kind")), as_count(fault.get("count")), is_true(fault.get("bit"))});
   // A group, such as `compact`, is listed only by a run that ended before it; other runs count it under its kind, so it
   // would seem never to take effect. A hunt has its own list of the groups that it never injected.
-  if (is_of_hunt) std::erase_if(record.faults, [](const FaultSeen& fault) { return find_kind(fault.kind) == nullptr; });
+  const auto is_group = [](const FaultSeen& fault) {
+    return fault.kind != "power" && find_kind(fault.kind) == nullptr;
+  };
+  if (is_of_hunt) std::erase_if(record.faults, is_group);
   for (const Value& assertion : items_in(object.get("assertions")))
     record.probes["assertion: " + as_string(assertion.get("name"))] = is_true(assertion.get("reached")) ? 1 : 0;
   if (record.outcome != Outcome::valid) record.sentence = clip(as_string(object.get("reason")), longest_sentence);

@@ -1,8 +1,8 @@
 #include "call_sweep.hpp"
 
 #include "history/base/glob.hpp"
+#include "history/notes/fault_record.hpp"
 #include "history/notes/stored_fields.hpp"
-#include "nemesis/effects.hpp"
 #include "nemesis/episode_records.hpp"
 #include "nemesis/suite/walks/vocabulary.hpp"
 
@@ -59,7 +59,7 @@ std::string call_struck_by(const FaultRecord& fault) {
 
 bool has_hit_numbered_call(const FaultRecord& fault) {
   if (fault.trigger.get("call").is_string()) return fault.was_injected();
-  return counts_file_calls(fault.kind, fault.parameter("call")) && took_effect(fault);
+  return counts_file_calls(fault.kind, fault.parameter("call")) && fault.took_effect();
 }
 
 // Counts the strikes that outlasted their transition. One that missed because the snapshot never came, say, shows no end.

@@ -238,12 +238,18 @@ Result<void> write_finding_file(const fs::path& file, const Reproducer& reproduc
   return write_file(file, text + "]\n\n" + toml_text(tables));
 }
 
+bool has_finding_table(const fs::path& file) { return read_file(file).value_or("").contains("[finding]"); }
+
 std::vector<fs::path> finding_files_in(const fs::path& directory) {
   std::vector<fs::path> files;
   std::error_code error;
-  for (fs::directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
-    const bool is_hidden = at->path().filename().string().starts_with('.');
-    if (at->path().extension() == ".toml" && !is_hidden) files.push_back(at->path());
+  for (fs::recursive_directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
+    const fs::path& path = at->path();
+    if (path.filename().string().starts_with('.')) {
+      at.disable_recursion_pending();
+    } else if (path.extension() == ".toml" && (at.depth() == 0 || has_finding_table(path))) {
+      files.push_back(path);
+    }
   }
   std::ranges::sort(files);
   return files;

@@ -17,7 +17,10 @@ Result<Reproducer> read_finding_file(const std::filesystem::path& file);
 Result<void> write_finding_file(const std::filesystem::path& file, const Reproducer& reproducer,
                                 const std::filesystem::path& root = {});
 
-// The TOML files of a directory, by name.
+// Whether the file is meant to be a saved finding, although it may not be readable as one.
+bool has_finding_table(const std::filesystem::path& file);
+
+// The TOML files of a directory, and the saved findings in its subdirectories, by their paths.
 std::vector<std::filesystem::path> finding_files_in(const std::filesystem::path& directory);
 
 }  // namespace faultline::triage

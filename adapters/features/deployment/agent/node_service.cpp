@@ -118,7 +118,7 @@ Result<Json> NodeService::dispatch(const std::string& what, const Json& request)
   if (what == "read_log") {
     const LogChunk chunk = lines_from(daemon_->spec().log_file, request.at("offset").get<std::uint64_t>(),
                                       request.at("to_end").get<bool>());
-    return Json{{"hex", to_hex(chunk.text)}, {"end", chunk.end}, {"more", chunk.has_more}};
+    return Json{{"hex", to_hex(chunk.text)}, {"end", chunk.end}, {"more", chunk.has_more}, {"size", chunk.log_size}};
   }
   if (what == "kill")
     done = daemon_->kill();

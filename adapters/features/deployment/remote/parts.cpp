@@ -162,7 +162,8 @@ LogChunk RemoteDaemon::read_log(std::uint64_t offset, bool to_end) const {
   if (!text) return {.text = {}, .end = offset};
   return {.text = masked(std::move(*text), node_.link.node().secrets),
           .end = reply.value().value("end", offset),
-          .has_more = reply.value().value("more", false)};
+          .has_more = reply.value().value("more", false),
+          .log_size = reply.value().value("size", UINT64_MAX)};
 }
 
 Result<Json> RemoteClock::ask(Json request) const {

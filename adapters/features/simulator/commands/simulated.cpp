@@ -75,6 +75,12 @@ auto judge_simulated(const SimResult& result, Console& console) {
 }  // namespace
 
 Result<SimRun> sim_run_of(const Request& asked) {
+  if (asked.nemesis.is_given() && asked.preset.is_given()) {
+    const auto preset = find_preset(asked.preset());
+    if (preset && preset.value()->settings.empty() && !preset.value()->has_episodes)
+      return Error::bad_input(fmt::format("--preset {} only chooses faults, and so does --nemesis", asked.preset()),
+                              "remove one of them");
+  }
   SimRun run{.target = asked.target()};
   for (const auto& [option, name] : run_options) {
     if (!asked[option].is_given()) continue;

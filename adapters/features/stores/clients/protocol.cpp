@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include <faultline/formats.hpp>
 #include <faultline/text.hpp>
@@ -14,6 +15,7 @@
 #include "history/base/lower_case.hpp"
 #include "history/base/parse_number.hpp"
 #include "history/base/phrases.hpp"
+#include "history/read/mapping/vocabulary.hpp"
 #include "history/unreadable_reply.hpp"
 #include "unreadable.hpp"
 #include "workloads/maelstrom/logs.hpp"
@@ -109,10 +111,7 @@ bool reports_an_error(const std::string& body, const Mapping& mapping) {
   if (!json) return false;
   const auto error = mapping.error.empty() ? error_member(json.value()) : pointed_at(json.value(), mapping.error);
   if (!error || !states_an_error(*error)) return false;
-  const std::string text = lower_case(plain_text(*error));
-  const auto says = [&text](const char* words) { return text.find(words) != std::string::npos; };
-  const bool is_absent = says("key not found") || says("no such key") || text == "not found" || text == "not_found";
-  return !(mapping.may_be_missing && is_absent);
+  return !mapping.may_be_missing || mapped::missing_key_text(*error).empty();
 }
 
 std::string_view object_field(Objects objects) {
@@ -130,6 +129,21 @@ Value lease_result(const Question& question, const Value& said, Duration asked, 
       {"to", static_cast<std::int64_t>(std::chrono::ceil<milliseconds>(answered).count())}};
   if (question.f != "read") result.emplace_back("ttl", question.value);
   return Value::map(std::move(result));
+}
+
+// A store that tells a read "no such key" has answered it. Taken for a failure, that would hide every lost key.
+Answer with_missing_key_understood(const Question& question, Answer answer) {
+  const bool is_read = !question.is_proposed && (question.f == "read" || question.f == "get");
+  if (!is_read || answer.is_ok() || !answer.is_own || mapped::missing_key_text(answer.error).empty()) return answer;
+  if (answer.is_listed_refusal) {
+    answer.extra.emplace_back(listed_refusal_field, true);
+    return answer;
+  }
+  answer.extra.emplace_back("reply", std::exchange(answer.error, {}));
+  answer.type = EventType::ok;
+  answer.value = {};
+  answer.unreadable = Answer::Unreadable::no;
+  return answer;
 }
 
 // Puts the result of a send or a poll into the step that the model `log` wants.
@@ -291,8 +305,11 @@ Answer answer_of(const http::Reply& reply, const Question& question, const Mappi
   if (mapping.refused.contains(reply.status)) return refused;
   if (mapping.absent.contains(reply.status))
     return has_result(question) || question.f == "delete" ? Answer{.type = EventType::ok, .is_own = true} : refused;
-  if (reply.status / 100 != 2)
-    return unclear(certainly_not.contains(reply.status) ? EventType::fail : EventType::info, "");
+  if (reply.status / 100 != 2) {
+    Answer failure = unclear(certainly_not.contains(reply.status) ? EventType::fail : EventType::info, "");
+    failure.is_listed_refusal = certainly_not.contains(reply.status);
+    return failure;
+  }
   if (reports_an_error(reply.body, mapping)) return unclear(EventType::info, " with an error:");
   if (mapping.done) {
     const auto json = parse_json(reply.body);
@@ -320,6 +337,7 @@ Answer answer_of(const http::Reply& reply, const Question& question, const Mappi
 }
 
 Event completion_of(Event invocation, const Question& question, Answer answer, Duration asked, Duration answered) {
+  answer = with_missing_key_understood(question, std::move(answer));
   Event completion = std::move(invocation);
   completion.type = answer.type;
   if (question.is_proposed) {

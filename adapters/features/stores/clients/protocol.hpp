@@ -39,6 +39,7 @@ struct Answer {
   std::string location = {};        // the "host:port" of an HTTP redirection that leads to no node's client port
   std::string pathless_location = {};  // of an HTTP redirection without a path, which was followed with the old one
   bool is_starting = false;            // the client program has not read any request yet, and will never get this one
+  bool is_listed_refusal = false;      // It matches `certainly-not` of the description.
   enum class Unreadable : std::uint8_t { no, unclear, damaged };
   Unreadable unreadable = Unreadable::no;  // see unreadable.hpp
 

@@ -35,7 +35,10 @@ struct Matches {
 std::optional<Answer> decided_answer(const Matches& found, const Question& question, const std::string& error) {
   const Answer refusal{.type = EventType::fail, .error = "precondition-failed", .is_own = true};
   if (found.is_failed)
-    return Answer{.type = found.success ? EventType::info : EventType::fail, .error = error, .is_own = true};
+    return Answer{.type = found.success ? EventType::info : EventType::fail,
+                  .error = error,
+                  .is_own = true,
+                  .is_listed_refusal = true};
   if (has_result(question) && found.is_absent) return Answer{.type = EventType::ok, .is_own = true};
   if (found.is_refused) return found.success ? Answer{.error = error, .is_own = true} : refusal;
   if (found.success) {

@@ -150,7 +150,7 @@ int hunt(campaign::Matrix matrix, const std::string& toml, const Request& asked,
   if (asked.deterministic()) matrix.targets[matrix.hunt->target].options["deterministic"] = "true";
   warn_of_expired_failures(matrix, console);
   const auto shard = shard_in(asked);
-  const auto regressions = shard ? read_regressions(matrix) : shard.error();
+  const auto regressions = shard ? read_regressions(matrix, console) : shard.error();
   auto offer = regressions ? offer_of(matrix, regressions.value(), console) : regressions.error();
   if (!offer) return fail(offer.error(), console);
   if (asked.episodes.is_given()) offer.value().most_episodes = asked.episodes();

@@ -1,9 +1,12 @@
 #include "regressions.hpp"
 
+#include <faultline/text.hpp>
+
+#include <fmt/format.h>
+
 #include "adapters/features/campaign/triage/finding_file.hpp"
 #include "adapters/features/suite/hunt/hunt_directory.hpp"
 #include "adapters/options/inheritance.hpp"
-#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
 
 namespace faultline::cli {
@@ -15,11 +18,6 @@ namespace fs = std::filesystem;
 fs::path description_file(const fs::path& named) {
   std::error_code ignored;
   return fs::is_directory(named, ignored) ? named / "system.toml" : named;
-}
-
-bool is_finding_file(const fs::path& file) {
-  const auto text = read_file(file);
-  return text && text.value().find("[finding]") != std::string::npos;
 }
 
 // The options of a regression test, on the system that is hunted.
@@ -49,7 +47,7 @@ campaign::Options regression_options(const triage::Reproducer& saved, const camp
 
 }  // namespace
 
-Result<SavedFindings> read_regressions(const campaign::Matrix& matrix) {
+Result<SavedFindings> read_regressions(const campaign::Matrix& matrix, Console& console) {
   const campaign::Options& hunted = matrix.targets[matrix.hunt->target].options;
   fs::path directory = matrix.hunt->regressions;
   std::error_code ignored;
@@ -65,11 +63,19 @@ Result<SavedFindings> read_regressions(const campaign::Matrix& matrix) {
   for (const fs::path& file : triage::finding_files_in(directory)) {
     auto read = triage::read_finding_file(file);
     // The default directory may be the user's own, with other files.
-    if (!read && !description.empty() && !is_finding_file(file)) continue;
+    if (!read && !description.empty() && !triage::has_finding_table(file)) continue;
     if (!read) return read.error();
     const fs::path own = description_file(read.value().run.system());
-    if (description.empty() || fs::equivalent(own, description_file(description), ignored))
-      saved.emplace(file.stem().string(), std::move(read).value());
+    if (description.empty() || fs::equivalent(own, description_file(description), ignored)) {
+      saved.emplace(file.lexically_relative(directory).replace_extension(), std::move(read).value());
+    } else if (!own.empty() && !fs::exists(own, ignored)) {
+      return Error::bad_input(
+          fmt::format("{}: this regression test is of the description {}, which does not exist",
+                      escape_controls(file.string()), escape_controls(own.lexically_normal().string())),
+          "correct `system` in that file, or play all tests of its directory on this system with --regressions");
+    } else {
+      console.note(escape_controls(file.string()) + " is a regression test of another system, so it is not played");
+    }
   }
   return saved;
 }

@@ -6,7 +6,8 @@
 
 namespace faultline::live {
 
-// {"killed":{"n1":4711}}, of a power loss with what the disks lost; healed: {"restarted":{"n1":4811}}.
+// {"killed":{"n1":4711}}; healed: {"restarted":{"n1":4811}}. A power loss adds what the disks lost, and "with_data":["n1"]
+// for those of its nodes that may have written data.
 template <>
 class Handler<action::Kill> final : public FaultHandler {
  public:
@@ -89,13 +90,16 @@ class Handler<action::Kill> final : public FaultHandler {
     }
     if (failures.any()) return failures.error();
     Rng rng = cluster_.draws_of_next_fault();
+    std::vector<Value> with_data;
     for (const std::size_t at : taken_) {
+      if (cluster_.may_have_data(at)) with_data.emplace_back(name(at));
       const auto lost = images ? cluster_.machines->shut_down_image(name(at)) : node(at).disk->lose(loss_, rng);
       if (!lost) return cluster_.node_error(at, lost.error().message);
       if (lost.value().pages + lost.value().entries > 0) node(at).has_forgotten = true;
       add_loss(value, lost.value());
       add_files_left(value, cluster_, at);
     }
+    value["with_data"] = Value::list(std::move(with_data));
     return to_value(value);
   }
 

@@ -225,6 +225,7 @@ class LocalCluster final : public FaultPort, public EventPort {
   // --- FaultPort: every kind. What each tells of itself stands with its handler, in cluster/faults/ ---
   [[nodiscard]] std::vector<NodeName> nodes() const override;
   [[nodiscard]] std::vector<NodeName> spares() const override;
+  [[nodiscard]] std::vector<NodeName> nodes_with_data() const override;
   // Asks every running node at once; paused and killed ones do not answer.
   std::vector<NodeName> primaries() override;
   [[nodiscard]] Result<void> supports(const Fault& fault) const override;

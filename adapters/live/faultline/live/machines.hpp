@@ -46,6 +46,7 @@ struct LogChunk {
   std::string text;
   std::uint64_t end = 0;  // the offset behind it
   bool has_more = false;
+  std::uint64_t log_size = UINT64_MAX;  // when this was read, if that is known
 };
 
 // One daemon of a node. See Daemon for what each call promises.

@@ -114,7 +114,7 @@ class Inferences(AsAUser):
                                      ('start-partition stop-partition start', '100', idle + r'start \(line 9\)'),
                                      ('start-partition stop-partition start-pd', '100', idle + 'start-pd'),
                                      ('stop-tserver start-tserver stop-tserver', '101', endless + r'stop-tserver \(line 9\)'),
-                                     ('stop-partition start-partition', '01', endless + 'start-partition.*' + idle),
+                                     ('stop-partition start-partition', '01', endless + 'start-partition.*; .*ended no fault'),
                                      ('episode start-kill situation heal-all', '0110', ''),
                                      ('start', '1', endless + 'start'), ('scramble', '0', unknown + 'scramble')):
             with self.subTest(names):

@@ -5,6 +5,7 @@
 
 #include <map>
 
+#include "history/notes/faults/fault_evidence.hpp"
 #include "nemesis/effects.hpp"
 #include "toy.hpp"
 
@@ -87,7 +88,7 @@ TEST(Packages, EachCanBePerformedBitesAndHealsInAllItsKinds) {
     if (kind.name == "enospc" || kind.name == "upgrade" || kind.name == "action" || kind.name == "load") continue;
     if (kind.name == "gate") continue;  // refused: see the next test
     std::int64_t shown = 0;
-    for (const Evidence& evidence : kind.evidence)
+    for (const Evidence& evidence : evidence_of(kind.name))
       shown += total[std::string(kind.name) + " " + std::string(evidence.counter)];
     EXPECT_GT(shown, 0) << kind.name;
   }

@@ -435,8 +435,8 @@ TEST(Suite, APassWithOneSettingDoesNotHideAMissWithAnotherInAnyFormat) {
       {.test = "torn-write", .variant = "plain", .settings = {{"parameters.batch", "2"}}, .passes = 1},
       {.test = "torn-write", .variant = "plain", .settings = {{"parameters.batch", "8"}}, .misses = 2}};
   const reports::SuiteReport report = suite_results(cases, "");
-  EXPECT_EQ(report.counts_text(), "1 passed (1 not played in full)");
-  EXPECT_NE(render_suite_terminal(report, {}).find("1 test passed (1 not played in full)"), std::string::npos);
+  EXPECT_EQ(report.counts_text(), "1 passed (1 case left out)");
+  EXPECT_NE(render_suite_terminal(report, {}).find("1 test passed (1 case left out)"), std::string::npos);
   for (const std::string& text : {render_suite_terminal(report, {.verbose = true}), render_suite_json(report),
                                   render_suite_junit(report), render_suite_html(report)})
     EXPECT_NE(text.find("not tested with --set batch=8"), std::string::npos);
@@ -613,9 +613,8 @@ TEST(SuiteTerminal, WhatPassedIsCountedByTopicAndListedOnlyIfVerbose) {
   FakeSuite fake;
   fake.play(with(Behaviour::fails, {"lost-at-commit"}));
   const auto tests_in = [](std::size_t topic) { return suite::topics().at(topic).tests.size(); };
-  EXPECT_TRUE(fake.prints("✓ Basics " + std::to_string(tests_in(0)) + "   ✓ Elections " + std::to_string(tests_in(1)) +
-                          "   ✗ Replication " + std::to_string(tests_in(2) - 1) + " of " +
-                          std::to_string(tests_in(2))));
+  EXPECT_TRUE(fake.prints(fmt::format("✓ Basics: {} passed   ✓ Elections: {} passed", tests_in(0), tests_in(1))));
+  EXPECT_TRUE(fake.prints(fmt::format("✗ Replication: 1 failed, {} passed", tests_in(2) - 1)));
   for (const reports::SuiteTest& test : fake.report.tests) {
     if (test.state() != SuiteState::passed) continue;
     EXPECT_FALSE(fake.prints(std::string(test.title))) << test.name;

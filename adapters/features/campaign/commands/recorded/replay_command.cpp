@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "adapters/cli/judge.hpp"
-#include "adapters/configure/stages.hpp"
 #include "adapters/features/campaign/commands/reproduce/confirm.hpp"
 #include "adapters/features/campaign/commands/reproduce/tested_system.hpp"
 #include "adapters/features/campaign/feature.hpp"
@@ -19,13 +18,13 @@
 #include "adapters/platform/spelling.hpp"
 #include "adapters/run/schedule_file.hpp"
 #include "exact_replay.hpp"
+#include "other_world.hpp"
 #include "reports/outcome.hpp"
 
 namespace faultline::cli {
 
 namespace {
 
-using sim::SimRun;
 using triage::Reproducer;
 
 Result<Schedule> schedule_in(const RunDirectory& directory) {
@@ -33,32 +32,6 @@ Result<Schedule> schedule_in(const RunDirectory& directory) {
 }
 
 // --- simulated -------------------------------------------------------------------------------------------------------------------------
-
-// The live run's options and schedule for the simulator. What a live run does not decide (delays, latencies) is drawn from its seed.
-Result<SimRun> simulated(const Request& live, Schedule schedule) {
-  if (live.endpoints.is_given() || !target_row(live).facts.is_simulated)
-    return Error::bad_input("only runs of raftd can be repeated in the simulator", "this run tested another system");
-  if (!schedule.episodes.empty()) return Error::bad_input("composed episodes cannot be simulated", "remove --in");
-  SimRun run{.seed = live.seed()};
-  run.nodes = live.nodes();
-  run.workload = live.workload();
-  run.concurrency = live.concurrency();
-  run.keys = live.keys();
-  run.rate = live.rate();
-  run.duration = live.time_limit();
-  run.operation_timeout = live.operation_timeout();
-  run.own["election_timeout"] = std::chrono::milliseconds(1000);  // as live clusters have them
-  run.own["heartbeat"] = std::chrono::milliseconds(100);
-  run.own["fsync"] = true;
-  const std::string reads = live.reads();
-  run.own["serializable"] = reads == "serializable";
-  run.own["reads"] = reads.empty() || run.own.at("serializable").flag() ? "index" : reads;
-  const bool grows = std::any_of(schedule.decisions.begin(), schedule.decisions.end(),
-                                 [](const Decision& decision) { return decision.fault.kind == "membership"; });
-  run.spares = grows ? 2 : 0;
-  run.schedule = std::move(schedule);
-  return run;
-}
 
 // Every fault must exist in the other world; those that do not are named.
 Result<void> all_exist(const Schedule& schedule, std::string_view world,
@@ -79,26 +52,6 @@ Result<void> all_exist(const Schedule& schedule, std::string_view world,
 }
 
 // --- live ------------------------------------------------------------------------------------------------------------------------------
-
-Result<Request> live_settings(const SimRun& run) {
-  if (&target_of(run) != simulated_target("").value())
-    return Error::bad_input(run.target + " only runs in the simulator", "remove --in");
-  std::vector<std::string> words;
-  const auto add = [&](std::string name, std::string value) {
-    words.push_back("--" + std::move(name));
-    words.push_back(std::move(value));
-  };
-  add("workload", *run.workload);
-  add("nodes", std::to_string(*run.nodes));
-  add("concurrency", std::to_string(*run.concurrency));
-  add("keys", std::to_string(*run.keys));
-  add("rate", fmt::format("{}/s", *run.rate));
-  add("time-limit", fmt::format("{}ms", run.duration->count() / 1'000'000));
-  add("operation-timeout", fmt::format("{}ms", run.operation_timeout->count() / 1'000'000));
-  add("reads", run.own.at("serializable").flag() ? "serializable" : run.own.at("reads").word());
-  add("seed", std::to_string(run.seed));
-  return Request::parse(*find_verb("run"), words);
-}
 
 // Replays live, up to --tries times, until the finding recurs. Every try that fails is printed, and the worst decides.
 // The tries are counted in the reproducer's rate.
@@ -152,16 +105,31 @@ int replay_recorded_live(Request recorded, const std::filesystem::path& source, 
 }
 
 // Refuses the options that would be ignored.
-Result<void> check_replay_options(const Request& request, bool is_simulated) {
+Result<void> check_replay_options(const Request& request, bool is_in_simulator, bool is_of_simulator) {
   std::vector<std::string> modes;
   for (const Option& mode : OptionList{request.confirm, request.bisect, request.save, request.in}) {
     if (mode.is_asked_for()) modes.push_back(fmt::format("--{}", mode.name()));
   }
   if (modes.size() > 1) return Error::bad_input(modes[0] + " cannot be used with " + modes[1], "remove one of them");
   const bool follows_finding = !modes.empty() && !request.in.is_given();
-  if (is_simulated && (follows_finding || request.finding.is_given() || !request.deferred_keys.empty()))
+  if ((is_in_simulator || is_of_simulator) &&
+      (follows_finding || request.finding.is_given() || !request.deferred_keys.empty()))
     return Error::bad_input("--confirm, --bisect, --save, --finding and --set apply only to live runs",
                             "a simulated run repeats exactly, and `faultline shrink --save` keeps it as a test");
+  for (const OptionSpec& row : request.verb->options) {
+    if (is_in_simulator && row.name != "in" && request[row.name].is_asked_for())
+      return Error::bad_input(fmt::format("--{} has no effect on a replay in the simulator", row.name),
+                              is_of_simulator ? "remove it, or add --in live" : "remove it, or --in sim");
+  }
+  for (const Option& option : OptionList{request.tries, request.parallel, request.out, request.check_time_limit}) {
+    if (option.is_given() && request.save.is_given())
+      return Error::bad_input(fmt::format("--{} has no effect with --save, which runs nothing", option.name()),
+                              "remove it");
+  }
+  const bool runs_trials = follows_finding || names_saved_findings(request.arguments[0]);
+  if (request.parallel.is_given() && !runs_trials)
+    return Error::bad_input("--parallel has no effect here, since the tries of a replay run one after the other",
+                            "remove it, or add --confirm");
   return {};
 }
 
@@ -170,9 +138,11 @@ Result<void> check_replay_options(const Request& request, bool is_simulated) {
 int replay_command(const Request& request, Console& console) {
   const std::string& source = request.arguments[0];
   std::error_code ignored;
-  const bool is_in_simulator = request.in() == "sim" || source.ends_with(".json") ||
-                               std::filesystem::exists(source + "/simulation.json", ignored);
-  if (auto fitting = check_replay_options(request, is_in_simulator); !fitting) return fail(fitting.error(), console);
+  const bool is_of_simulator =
+      source.ends_with(".json") || std::filesystem::exists(source + "/simulation.json", ignored);
+  const bool is_in_simulator = request.in.is_given() ? request.in() == "sim" : is_of_simulator;
+  if (auto fitting = check_replay_options(request, is_in_simulator, is_of_simulator); !fitting)
+    return fail(fitting.error(), console);
   if (request.save.is_given()) return save_finding(request, console);
   if (request.confirm() || request.bisect() || (names_saved_findings(source) && !is_in_simulator))
     return confirm_findings(request, console);
@@ -187,7 +157,7 @@ int replay_command(const Request& request, Console& console) {
     if (!drawn) return fail(drawn.error(), console);
     auto schedule = recorded.directory ? schedule_in(*recorded.directory) : Result<Schedule>(*drawn.value().schedule);
     if (!schedule) return fail(schedule.error(), console);
-    auto live = live_settings(drawn.value());
+    auto live = live_request_for(drawn.value());
     if (!live) return fail(live.error(), console);
     Reproducer reproducer{.run = std::move(live).value(), .episode = aimed_at_roles(std::move(schedule).value())};
     if (auto chosen = choose_tested_system(reproducer.run, source, request, console); !chosen)
@@ -199,7 +169,7 @@ int replay_command(const Request& request, Console& console) {
   if (!schedule) return fail(schedule.error(), console);
   // Runs of earlier versions tell the node that led.
   schedule = aimed_at_roles(std::move(schedule).value());
-  auto run = simulated(*recorded.live, schedule.value());
+  auto run = simulated_run_for(*recorded.live, schedule.value());
   if (!run) return fail(run.error(), console);
   const auto exist = all_exist(schedule.value(), "in the simulator", [&](const Fault& fault) {
     return sim::supports(target_of(run.value()), run.value(), fault);

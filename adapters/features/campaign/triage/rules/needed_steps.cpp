@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "history/notes/fault_record.hpp"
 #include "history/notes/stored_fields.hpp"
-#include "nemesis/effects.hpp"
 #include "nemesis/episode_records.hpp"
 #include "nemesis/story.hpp"
 #include "nemesis/unknown_request.hpp"
@@ -22,7 +22,7 @@ StepNames steps_of(const composed::EpisodeRecord& episode, const std::vector<Fau
   for (const FaultRecord& fault : faults) {
     // A walk has a partition where it examines a stall, and so none after the fix.
     if (!episode.episode.walk.empty() && (fault.kind == FaultKind::partition || fault.kind_name == "gate")) continue;
-    if (fault.start.invoked_at >= episode.began && fault.start.invoked_at < until && took_effect(fault))
+    if (fault.start.invoked_at >= episode.began && fault.start.invoked_at < until && fault.took_effect())
       steps.insert(fault.kind_name);
   }
   return steps;
@@ -68,7 +68,7 @@ std::string missing_fault(const History& replay, const std::vector<Decision>& de
       if (decisions.size() > longest_short_schedule) return true;
       // refused_request() decides whether the system may refuse.
       return fault.decision % ids_per_round == decision.id % ids_per_round &&
-             (took_effect(fault) || fault.works_while_starting());
+             (fault.took_effect() || fault.works_while_starting());
     };
     if (std::ranges::none_of(faults, counts))
       return fmt::format("this step never took effect: {} {}", sentence(decision.fault), sentence_when(decision));
