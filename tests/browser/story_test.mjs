@@ -139,8 +139,9 @@ await test('values that differ only in spaces, or far from their start, look dif
   const start = 'x'.repeat(130);
   await reading(pageOf('long-values', staleRead(`${start}-v1`, `${start}-v2`)), async page => {
     await page.click('.tabs a[href="#history"]');
-    await page.waitForSelector('#history .op-text');
-    const endings = (await texts(page, '#history .op-text')).map(text => text.slice(-3));
+    await page.click('#history details:has(.mirror-box) > summary');
+    await page.waitForSelector('.mirror .op-text');
+    const endings = (await texts(page, '.mirror .op-text')).map(text => text.slice(-3));
     assert.deepEqual(endings, ['v1"', 'v2"', 'v1"']);
   });
 });

@@ -198,7 +198,7 @@ class Guesses(AsAUser):
     def test_a_quiet_pass_says_what_it_rests_on(self):
         self.records(PUT, cas('p', 'q', status='fail'), GET, GET | {'result': None})
         self.expect('faultline check h.jsonl --quiet --nil-read unknown', 0,
-                    'not checked: reads of nil.*not checked: .*--failed-cas observe')
+                    'not checked: reads of nil.*; whether a cas .*--failed-cas observe')
         self.records(PUT, GET)
         self.assertNotIn('not checked', self.sh('faultline check h.jsonl --quiet'))
 

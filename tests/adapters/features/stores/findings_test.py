@@ -113,7 +113,7 @@ class Findings(AsAUser):
         kill, pause = ({'kind': kind, 'parameters': {'target': 'primaries'}} for kind in ('kill', 'pause'))
         self.plant('', STATUS)
         cut = {'kind': 'partition', 'parameters': {'shape': 'primaries'}}
-        self.expect(RUN + self.schedule((0.5, 1.5, kill), (1, 0.5, cut)), 0, '1 of 2 hit a random node, since no leader was known: partition')
+        self.expect(RUN + self.schedule((0.5, 1.5, kill), (1, 0.5, cut)) + ' --verbose', 0, '1 of 2 hit a random node, since no leader was known: partition')
         self.assertIn('1 fault meant for the leader found none', self.read('runs/latest/summary.md'))
         self.assertNotIn('no leader', self.sh(RUN + self.schedule((0.5, 0.5, pause))))
 

@@ -48,7 +48,7 @@ class Verdicts(AsAUser):
 
     def test_a_key_that_one_node_never_serves_breaks_the_property_of_recovery(self):
         run = f'{RUN} --nemesis none --recovers-within 5s --verbose'
-        self.expect(run, 0, r'✓ A healed cluster serves within 5.*– Replicas hold the same data +not tested: add `digest`')
+        self.expect(run, 0, r'✓ A healed cluster serves within 5.*– Replicas hold the same data +not tested: the nodes are not asked; add `digest`')
         self.expect(f'{run} --set flaw=unreadable-key', 1, 'n2 did not serve reads.*bad checksum.* r0.*✗ A healed cluster')
         self.expect('faultline report runs/latest --verbose', 1, '✓ Operations are linearizable.*✗ A healed cluster')
 
@@ -95,7 +95,7 @@ class Verdicts(AsAUser):
         self.expect(RUN, 3, r'two keys are one object.*\{key\}')
 
     def test_a_redirect_without_a_path_is_named(self):
-        self.expect(f'{RUN} --nemesis none --set flaw=pathless', 0, r'not tested: redirects.* has no path')
+        self.expect(f'{RUN} --nemesis none --set flaw=pathless --verbose', 0, r'not tested: redirects.* has no path')
 
     def test_an_element_that_one_replica_lacks_is_found_in_a_retired_key(self):
         self.add('node', 'recovers-within = "2s"')
