@@ -23,6 +23,8 @@
 #include <faultline/goals.hpp>
 #include <faultline/properties.hpp>
 
+#include "reports/run/timings.hpp"
+
 namespace faultline {
 
 // One target under one workload and one mix of faults; as many runs as seeds.
@@ -49,6 +51,10 @@ enum class FindingState : std::uint8_t {
   overdue  // listed as known until a date that has passed
 };
 
+// A read that asks no majority may be stale on a node in any of these roles.
+inline constexpr std::string_view causes_of_unconfirmed_reads[] = {"follower", "deposed-leader", "new-leader",
+                                                                   "restarted"};
+
 // All failing runs of one target that have the same cause.
 struct CampaignFinding {
   std::string id;  // short, the same every time
@@ -73,6 +79,7 @@ struct CampaignFinding {
   std::map<std::string, std::string> run_pages = {};  // the relative paths of the reports that were kept, by run
   std::vector<Conditions> needs = {};                 // A night that has met one of these has tested it.
   std::string canary = {};                            // the name of the canary whose runs had it, if no others did
+  std::string unconfirmed_reads = {};  // "serializable" or "local", if its first run asked for reads that may be stale
 
   // Only a hunt fills these in.
   std::vector<std::string> common_faults = {};    // the kinds that all its runs had; `runs` counts runs with them
@@ -173,6 +180,15 @@ struct Comparison {
   std::vector<RefusedTest> refused = {};  // They fail the night, and are also listed as newly or still failing.
 };
 
+// What the runs of one target have shown, beside those of the others. Canaries and controls are left out.
+struct ComparedTarget {
+  std::string name;
+  std::map<std::string, std::string> settings = {};          // all that are known, by their names as options
+  std::set<std::pair<std::string, std::string>> cells = {};  // the workloads and faults of its runs
+  std::size_t runs = 0, without_verdict = 0;
+  reports::Timings timings = {};
+};
+
 struct CampaignReport {
   std::string name, utc, shard;  // shard: "2/4"; empty: the whole campaign
   bool interrupted = false;
@@ -205,9 +221,10 @@ struct CampaignReport {
   std::optional<Comparison> comparison = {};           // if there is an earlier night
   // By target and id: how many of Raft's messages have met each situation. Reports show these instead of a hunt's.
   std::map<std::string, std::map<std::string, std::uint64_t>> raft_situations = {};
-  std::size_t applying_tests = 0;           // of the Raft suite, to this system
-  std::vector<Conditions> conditions = {};  // of its runs with a verdict, by cell
-  std::string called_as = "faultline";      // the first word of its commands
+  std::size_t applying_tests = 0;            // of the Raft suite, to this system
+  std::vector<Conditions> conditions = {};   // of its runs with a verdict, by cell
+  std::vector<ComparedTarget> targets = {};  // empty unless there are several
+  std::string called_as = "faultline";       // the first word of its commands
 };
 
 struct CampaignCounts {

@@ -126,7 +126,10 @@ std::vector<Fact> node_facts(const ReportInput& input, const Finding& finding) {
 
 }  // namespace
 
-std::string tested_program(const RunInfo& run) { return lookup(run.versions, "program"); }
+std::string tested_program(const RunInfo& run) {
+  const std::string program = lookup(run.versions, "program"), security = lookup(run.versions, "security");
+  return program.empty() || security.empty() ? program : program + ", with " + security;
+}
 
 std::string held_faults_text(const ReportInput& input) {
   if (!input.run || input.run->nemesis.empty()) return {};
@@ -219,7 +222,7 @@ std::vector<Fact> configuration(const ReportInput& input) {
     // Most systems do not tell their clients who leads, so a count of 0 says nothing.
     if (run.leader_changes > 0) add(list, "leader changes", fmt::format("{}", run.leader_changes));
     for (const auto& [name, version] : stored::versions_with_remarks(run)) {
-      if (name != run.target && name != "program") add(list, outside(name, 40), outside(version));
+      if (name != run.target && name != "program") add(list, outside(name, 80), outside(version, 1000));
     }
   }
   add(list, "exercised", effective_verdict(input) == VerdictKind::invalid ? counters_text(input) : "");

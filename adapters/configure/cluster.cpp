@@ -6,6 +6,8 @@
 #include <ranges>
 
 #include "adapters/options/catalogue.hpp"
+#include "adapters/options/password.hpp"
+#include "adapters/options/server_flags.hpp"
 #include "next_versions.hpp"
 #include "supplies.hpp"
 
@@ -123,7 +125,8 @@ Result<OptionList> upgrade_options(const RunBasis& run) {
   return OptionList{next.value(), asked.rollback};
 }
 
-Result<ChosenCluster> resolve_cluster(const RunBasis& run, const WorkloadInfo& workload, const SampledMvcc& mvcc) {
+Result<ChosenCluster> resolve_cluster(const RunBasis& run, const WorkloadInfo& workload, const SampledMvcc& mvcc,
+                                      const EtcdSettings& etcd) {
   const Request& asked = run.asked;
   const live::TargetFacts& facts = run.system.row->facts;
   const bool is_supervised = run.placed.placement.is_supervised;
@@ -137,7 +140,7 @@ Result<ChosenCluster> resolve_cluster(const RunBasis& run, const WorkloadInfo& w
                      run.placed.defaults.nodes,
                      is_supervised && facts.is_one_server ? asked.nodes.with(1) : asked.nodes);
   if (auto fitting = check_size(run, nodes()); !fitting) return fitting.error();
-  const auto defaults = defaults_of_system(run, workload, nodes());
+  const auto defaults = etcd.own.empty() ? defaults_of_system(run, workload, nodes()) : etcd.defaults;
   if (!defaults) return defaults.error();
 
   const auto paths = split(facts.reads, '|'), policies = split(is_supervised ? facts.fsync : "always", '|');
@@ -147,6 +150,7 @@ Result<ChosenCluster> resolve_cluster(const RunBasis& run, const WorkloadInfo& w
   auto options = daemon_options(run, workload, preset);
   if (!options) return options.error();
   OptionList& all = options.value();
+  all.append_range(etcd.options);
   all.insert(all.end(),
              {nodes, reads.idle_if(workload.objects == Objects::locks), asked.fsync.idle_if(!is_supervised),
               asked.deterministic, asked.seed, first_of(asked.recovers_within, defaults.value().recovers_within)});
@@ -154,7 +158,9 @@ Result<ChosenCluster> resolve_cluster(const RunBasis& run, const WorkloadInfo& w
   const auto& sampled = run.has_stored_schedule() ? asked.gomaxprocs : preset.gomaxprocs;
   const auto gomaxprocs = first_of(asked.gomaxprocs, sampled).idle_if(!takes_gomaxprocs(run.system, nodes()));
   const bool is_alone = facts.is_one_server || (asked.nodes.is_given() && nodes() == 1);
-  if (is_supervised) all.insert(all.end(), {asked.network, gomaxprocs, asked.fails_over_within.idle_if(is_alone)});
+  const auto failover =
+      nodes() > 1 ? first_of(asked.fails_over_within, etcd.defaults.fails_over_within) : asked.fails_over_within;
+  if (is_supervised) all.insert(all.end(), {asked.network, gomaxprocs, failover.idle_if(is_alone)});
   if (std::ranges::contains(paths, "lease")) all.push_back(asked.max_clock_drift.idle_if(reads() != "lease"));
   // raftd has only etcd's JSON gateway.
   const bool speaks_as_etcd = reached_as(*run.system.row).facts.name == "etcd";
@@ -177,14 +183,20 @@ runner::SystemConfig system_config(const Request& stored, const TestedSystem& sy
                               .binary = stored.binary(),
                               .upgrades = node != nullptr ? std::vector<std::string>() : stored.upgrade_to(),
                               .promises_rollback = stored.rollback() || (node != nullptr && node->promises_rollback),
-                              .server_flags = split(stored.server_flags(), ' '),
+                              .server_flags = flags_in(stored.server_flags()),
                               .log_entries = stored.log_entries.maybe(),
                               .gomaxprocs = stored.gomaxprocs.maybe(),
                               .reads = stored.reads(),
                               .fsync = stored.fsync(),
                               .max_clock_drift = stored.max_clock_drift(),
                               .outage_limit = stored.max_outage.maybe()};
-  std::erase(config.server_flags, "");
+  if (starts_etcd(system, placed.placement)) {
+    // The file of a stored run may be gone, but such a run has its faults already.
+    const auto timeouts = etcd::read_user_settings(config.server_flags).value_or({}).timeouts;
+    if (timeouts) config.election_timeout = timeouts->election_timeout;
+    config.access.user = stored.user();
+    config.access.password = kept_password();
+  }
   config.access.urls = stored.endpoints();
   config.access.follows_members = stored.cluster();
   config.access.is_repair = stored.repair();

@@ -67,21 +67,28 @@ std::vector<runner::UnusedOption> unused_pins(const RunBasis& run, const runner:
   return unused;
 }
 
-Result<SampledMvcc> resolve_mvcc(const RunBasis& run, const WorkloadInfo& workload) {
+Result<SampledMvcc> resolve_mvcc(const RunBasis& run, const WorkloadInfo& workload, const etcd::UserSettings& own) {
   if (workload.name != "mvcc") return SampledMvcc();
   const Request& asked = run.asked;
   const bool is_shared = !run.placed.placement.is_this_machine;
-  auto sampled = sample_mvcc_settings({.seed = asked.seed(),
-                                       .pinned = asked.mvcc(),
-                                       .avoided = asked.avoid(),
-                                       .is_shared = is_shared,
-                                       .sets_server = !is_shared && !asked.server_flags.is_given(),
-                                       .is_etcd = run.system.row->facts.name == "etcd",
-                                       .may_be_heavy = run.has_preset()});
+  auto sampled = sample_mvcc_settings(
+      {.seed = asked.seed(),
+       .pinned = asked.mvcc(),
+       .avoided = asked.avoid(),
+       .is_shared = is_shared,
+       .sets_server = !is_shared && !asked.server_flags.is_given(),
+       .is_etcd = run.system.row->facts.name == "etcd",
+       .may_be_heavy = run.has_preset(),
+       .election_timeout = own.timeouts ? std::optional(own.timeouts->election_timeout) : std::nullopt});
   if (!sampled) return sampled.error();
   MvccSettings& settings = sampled.value();
-  // --set etcd.auto-compaction-retention=1, for one.
-  settings.others_compact |= asked.server_flags().contains("auto-compaction");
+  settings.others_compact |= own.compacts();
+  for (const std::string& pin : asked.is_stored ? std::vector<std::string>() : own_pins(asked)) {
+    const std::string name = pin.substr(0, pin.find('='));
+    if ((name == "election-timeout" && own.timeouts) || (name == "snapshot-count" && own.decides(name)))
+      return Error::bad_input("mvcc setting " + name + " has no effect, since your settings of etcd decide it",
+                              "give it with --set etcd." + name);
+  }
   return SampledMvcc{settings, sample_defaults(run, settings), {asked.mvcc.with(pins_of(settings)), asked.avoid}};
 }
 

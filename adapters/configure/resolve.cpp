@@ -101,8 +101,9 @@ Result<RunConfig> resolve_stages(const Request& asked, const Schedule* schedule,
   FL_STAGE(placed, place_nodes(asked, named, schedule, console));
   const RunBasis run{asked, schedule, named, placed};
   FL_STAGE(workload, resolve_workload(run));
-  FL_STAGE(mvcc, resolve_mvcc(run, workload.info));
-  FL_STAGE(cluster, resolve_cluster(run, workload.info, mvcc));
+  FL_STAGE(etcd, resolve_etcd_settings(run));
+  FL_STAGE(mvcc, resolve_mvcc(run, workload.info, etcd.own));
+  FL_STAGE(cluster, resolve_cluster(run, workload.info, mvcc, etcd));
   const Decided with_cluster =
       Decided{named.options}.with(placed.options).with(workload.options).with(mvcc.options).with(cluster.options);
   FL_STAGE(system, with_files(named, placed.placement, with_cluster.request(named)));
@@ -118,6 +119,9 @@ Result<RunConfig> resolve_stages(const Request& asked, const Schedule* schedule,
   const Decided with_load = with_cluster.with(groups.options).with(load, groups.keys);
   const RunConfig loaded = config_of(with_load);
   if (auto fitting = check_keys_and_values(loaded); !fitting) return fitting.error();
+  if (starts_etcd(system, placed.placement)) {
+    if (auto taken = check_etcd_programs(loaded.system, etcd.own); !taken) return taken.error();
+  }
   FL_STAGE(faults, resolve_faults(run, loaded, groups));
   const Decided all = with_load.with(faults.options).with(resolve_check(asked, faults), faults.keys);
   return completed(run, config_of(all, &faults.config), all, faults, console);

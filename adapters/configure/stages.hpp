@@ -8,6 +8,7 @@
 // A Request with the name `defaults` is not the user's: it has the values that hold where the user has given none.
 #pragma once
 
+#include "adapters/etcd/settings/user_settings.hpp"
 #include "resolve.hpp"
 
 namespace faultline::cli {
@@ -76,6 +77,19 @@ struct RunBasis {
 Result<void> check_offered(const RunBasis& run, const Option& option, std::string_view noun,
                            const std::vector<std::string>& offered);
 
+// --- etcd_settings.cpp
+
+// Empty unless the run starts etcd on this machine.
+struct EtcdSettings {
+  etcd::UserSettings own = {};
+  Request defaults = Request();
+  OptionList options = {};
+};
+bool starts_etcd(const TestedSystem& system, const runner::Placement& placement);
+Result<EtcdSettings> resolve_etcd_settings(const RunBasis& run);
+// Asks the programs of the run whether they take those settings.
+Result<void> check_etcd_programs(const runner::SystemConfig& system, const etcd::UserSettings& own);
+
 // --- workload.cpp and mvcc.cpp
 
 struct ChosenWorkload {
@@ -92,7 +106,7 @@ struct SampledMvcc {
   Request defaults = Request();
   OptionList options = {};
 };
-Result<SampledMvcc> resolve_mvcc(const RunBasis& run, const WorkloadInfo& workload);
+Result<SampledMvcc> resolve_mvcc(const RunBasis& run, const WorkloadInfo& workload, const etcd::UserSettings& own);
 // The settings that the user has pinned, and that this run does not use, with names such as mvcc.snapshot-count.
 std::vector<runner::UnusedOption> unused_pins(const RunBasis& run, const runner::RunConfig& config);
 
@@ -103,7 +117,8 @@ struct ChosenCluster {
   Request defaults;  // of the description or the target, for this workload and size
   OptionList options;
 };
-Result<ChosenCluster> resolve_cluster(const RunBasis& run, const WorkloadInfo& workload, const SampledMvcc& mvcc);
+Result<ChosenCluster> resolve_cluster(const RunBasis& run, const WorkloadInfo& workload, const SampledMvcc& mvcc,
+                                      const EtcdSettings& etcd);
 // The options that a run uses if it can upgrade its nodes. Without a next version there are none.
 Result<OptionList> upgrade_options(const RunBasis& run);
 runner::SystemConfig system_config(const Request& stored, const TestedSystem& system, const PlacedNodes& placed);

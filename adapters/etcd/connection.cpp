@@ -23,6 +23,12 @@ std::string post(const Request& request, const Gateway& gateway, std::string_vie
       token.empty() ? "" : "Authorization: ", token, token.empty() ? "" : "\r\n", request.body.size(), request.body);
 }
 
+bool is_for_administrators(const Request& request) {
+  const std::string& path = request.path;
+  return path.starts_with("/v3/maintenance/") || path.starts_with("/v3/cluster/") || path.starts_with("/v3/auth/") ||
+         path == "/v3/kv/compaction";
+}
+
 }  // namespace
 
 Exchange ask_once(const Gateway& gateway, const Request& request, Connection::Deadline deadline) {
@@ -80,26 +86,28 @@ std::unique_ptr<http::Stream> Connection::open_stream(std::string_view path,
 }
 
 asio::awaitable<Exchange> Connection::ask(std::shared_ptr<Connection> self, const Request& request, Deadline deadline) {
-  if (self->gateway_.login) return ask_as_user(std::move(self), request, deadline);
+  const Gateway& gateway = self->gateway_;
+  auto login = gateway.administrator && is_for_administrators(request) ? gateway.administrator : gateway.login;
+  if (login) return ask_as_user(std::move(self), std::move(login), request, deadline);
   return send(std::move(self), request, {}, deadline);
 }
 
-asio::awaitable<std::optional<Exchange>> Connection::next_token(std::shared_ptr<Connection> self, int after,
+asio::awaitable<std::optional<Exchange>> Connection::next_token(std::shared_ptr<Connection> self,
+                                                                std::shared_ptr<Login> login, int after,
                                                                 Deadline deadline) {
   using End = Exchange::End;
-  Login& login = *self->gateway_.login;
-  while (login.token().number == after) {
-    auto turn = login.turn();
+  while (login->token().number == after) {
+    auto turn = login->turn();
     if (!turn) {
       if (self->is_abandoned() || std::chrono::steady_clock::now() > deadline)
         co_return Exchange{.end = End::not_sent, .reply = {}, .error = "timeout while logging in"};
       co_await rest(self, token_pause);
       continue;
     }
-    if (login.token().number != after) break;
-    if (const auto rejection = login.rejection())
+    if (login->token().number != after) break;
+    if (const auto rejection = login->rejection())
       co_return Exchange{.end = End::not_sent, .error = rejection->message, .remedy = rejection->remedy};
-    const Request request = login.request();
+    const Request request = login->request();
     const std::string no_token;
     Exchange exchange = co_await send(self, request, no_token, deadline);
     if (exchange.end != End::replied) {
@@ -108,28 +116,38 @@ asio::awaitable<std::optional<Exchange>> Connection::next_token(std::shared_ptr<
     }
     auto token = parse_token(exchange.reply);
     if (!token && rejects_password(exchange.reply)) {
-      login.note_rejection(token.error());
+      login->note_rejection(token.error());
       continue;  // The password file may have a new one.
     }
-    if (!token)
+    if (!token) {
+      login->doubt_token();  // A learner logs nobody in, but takes the token that the next request gets from a voter.
       co_return Exchange{
           .end = End::not_sent, .reply = {}, .error = token.error().message, .remedy = token.error().remedy};
+    }
     turn->got(std::move(token).value());
   }
   co_return std::nullopt;
 }
 
-asio::awaitable<Exchange> Connection::ask_as_user(std::shared_ptr<Connection> self, Request request,
-                                                  Deadline deadline) {
-  Login& login = *self->gateway_.login;
-  if (login.token().number == 0) {
-    if (auto refused = co_await next_token(self, 0, deadline)) co_return std::move(*refused);
+asio::awaitable<Exchange> Connection::ask_as_user(std::shared_ptr<Connection> self, std::shared_ptr<Login> login,
+                                                  Request request, Deadline deadline) {
+  const auto began = std::chrono::steady_clock::now();
+  if (login->token().number == 0) {
+    if (auto refused = co_await next_token(self, login, 0, deadline)) co_return std::move(*refused);
+  } else if (login->take_doubt()) {
+    // If that fails, the old token may still be good.
+    co_await next_token(self, login, login->token().number, began + (deadline - began) / 2);
   }
-  const Login::Token token = login.token();
+  const Login::Token token = login->token();
   Exchange exchange = co_await send(self, request, token.text, deadline);
-  if (exchange.end != Exchange::End::replied || !wants_token(exchange.reply)) co_return exchange;
-  if (auto refused = co_await next_token(self, token.number, deadline)) co_return std::move(*refused);
-  const Login::Token renewed = login.token();
+  const bool has_replied = exchange.end == Exchange::End::replied;
+  if (has_replied && exchange.reply.status == 200 && request.path.starts_with("/v3/kv/")) login->note_acceptance();
+  if (exchange.end == Exchange::End::lost && std::chrono::steady_clock::now() >= deadline) login->note_timeout(began);
+  // Once authentication is on, a client with a certificate and no token counts as a user without rights.
+  const bool lacks_token = has_replied && token.text.empty() && denies_permission(exchange.reply);
+  if (!has_replied || !(lacks_token || wants_token(exchange.reply))) co_return exchange;
+  if (auto refused = co_await next_token(self, login, token.number, deadline)) co_return std::move(*refused);
+  const Login::Token renewed = login->token();
   co_return co_await send(self, request, renewed.text, deadline);
 }
 

@@ -49,10 +49,11 @@ class Connection : public http::Connection {
  private:
   static boost::asio::awaitable<Exchange> send(std::shared_ptr<Connection> self, const Request& request,
                                                const std::string& token, Deadline deadline);
-  static boost::asio::awaitable<Exchange> ask_as_user(std::shared_ptr<Connection> self, Request request,
-                                                      Deadline deadline);
+  static boost::asio::awaitable<Exchange> ask_as_user(std::shared_ptr<Connection> self, std::shared_ptr<Login> login,
+                                                      Request request, Deadline deadline);
   // Gets another token than this one; else says why there is none.
-  static boost::asio::awaitable<std::optional<Exchange>> next_token(std::shared_ptr<Connection> self, int after,
+  static boost::asio::awaitable<std::optional<Exchange>> next_token(std::shared_ptr<Connection> self,
+                                                                    std::shared_ptr<Login> login, int after,
                                                                     Deadline deadline);
 
   Gateway gateway_;

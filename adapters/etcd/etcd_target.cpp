@@ -16,21 +16,40 @@
 
 #include "control/daemon.hpp"
 #include "control/recovery.hpp"
+#include "control/users.hpp"
+#include "history/base/phrases.hpp"
 #include "member_comparison.hpp"
 #include "releases/upgrades.hpp"
+#include "settings/program_check.hpp"
 
 namespace faultline::etcd {
 namespace {
 
-std::map<std::string, std::string> describe_etcd(const live::TargetOptions& options, const Releases& releases,
-                                                 const ProtocolChoice& protocol) {
-  auto description = describe_versions(releases.reported());
+using Description = std::map<std::string, std::string>;
+
+std::string security_text(const UserSettings& own, const live::EndpointsOptions& access) {
+  std::vector<std::string> parts;
+  if (own.has_client_tls && own.has_peer_tls) parts.emplace_back("TLS");
+  if (own.has_client_tls != own.has_peer_tls)
+    parts.emplace_back(own.has_peer_tls ? "TLS for peers" : "TLS for clients");
+  if (!access.user.empty()) parts.emplace_back("authentication");
+  return join(parts, " and ");
+}
+
+Description describe_etcd(const live::TargetOptions& options, const Releases& releases, const UserSettings& own,
+                          const ProtocolChoice& protocol) {
+  Description description = describe_versions(releases.reported());
   description.insert({{"protocol", protocol.name()},
                       {"reads", options.reads},
                       {"heartbeat interval", to_text(options.heartbeat_interval)},
-                      {"election timeout", to_text(options.election_timeout)}});
+                      {"election timeout", to_text(options.election_timeout)},
+                      {"security", security_text(own, options.access)},
+                      {"configuration file", own.file},
+                      {"replaced or left out", join({own.replaced.begin(), own.replaced.end()}, ", ")}});
+  std::erase_if(description, [](const auto& entry) { return entry.second.empty(); });
+  for (const auto& [name, setting] : own.kept) description["etcd." + name] = setting.text;
   for (const std::string& version : releases.reported()) {
-    for (const auto& [name, value] : tuning_for(options, Release::parse(version))) {
+    for (const auto& [name, value] : tuning_for(options, own, Release::parse(version))) {
       std::string& settings = description["settings of " + version];
       settings += fmt::format("{}{}={}", settings.empty() ? "" : ", ", name, value);
     }
@@ -71,6 +90,7 @@ GatewayAt gateways_of(const live::TargetOptions& options, live::Protocol protoco
   Gateway access;
   access.protocol = std::make_shared<ProtocolChoice>(protocol, options.objects);
   if (options.access.certificates.are_named()) access.tls = make_tls(options.access.certificates).value();
+  access.key_prefix = options.access.folder_of_runs();
   if (!options.access.user.empty())
     access.login = make_login(options.access.user, options.access.password, options.access.read_password);
   return [access, machines = options.machines](const live::Endpoint& node) {
@@ -81,11 +101,24 @@ GatewayAt gateways_of(const live::TargetOptions& options, live::Protocol protoco
   };
 }
 
-// Other machines may have data from before.
-std::string new_key_prefix(const live::TargetOptions& options) {
-  return options.machines ? "faultline/" + live::fresh_run_id() + "/" : "";
+// On this machine, the certificates and the users are the run's own.
+GatewayAt with_own_access(GatewayAt at, const std::shared_ptr<Launch>& launch,
+                          const std::shared_ptr<const RunUsers>& users) {
+  return [at = std::move(at), launch, users](const live::Endpoint& node) {
+    Gateway gateway = at(node);
+    gateway.tls = launch->certificates.client_tls();
+    if (users) users->admit(gateway);
+    return gateway;
+  };
 }
 
+// Other machines may have data from before, and a user has rights only under a prefix.
+std::string new_key_prefix(const live::TargetOptions& options) {
+  if (options.machines) return options.access.folder_of_runs() + live::fresh_run_id() + "/";
+  return options.access.user.empty() ? "" : options.access.folder_of_runs();
+}
+
+// Without a gate, nothing holds or stops the clients.
 live::SystemControl control_of(const live::TargetOptions& options, const GatewayAt& at, const std::string& prefix,
                                const std::shared_ptr<ClientGate>& gate) {
   const auto remove_keys = [at, prefix](const live::Endpoint& node) {
@@ -101,7 +134,8 @@ live::SystemControl control_of(const live::TargetOptions& options, const Gateway
       .codec = {.reads = reads_of(options.reads), .objects = options.objects, .key_prefix = prefix},
       .operation_timeout = options.operation_timeout,
       .outside = std::make_shared<Outside>(),
-      .gate = gate};
+      .gate = gate ? gate : std::make_shared<ClientGate>(),
+      .stops_when_full = gate != nullptr};
   const auto client = [shared, at](boost::asio::any_io_executor executor, const NodeName& node,
                                    const live::ClientRoute& route) {
     ClientOptions own = shared;
@@ -130,11 +164,50 @@ live::SystemControl control_of(const live::TargetOptions& options, const Gateway
           .actions = std::move(actions)};
 }
 
+// A full database refuses every write, which would look like a stall.
+std::optional<Error> lack_of_space(const ClientGate& gate, bool is_on_this_machine) {
+  if (!is_on_this_machine || !gate.stop_reason()) return gate.stop_reason();
+  return Error::environment("etcd's database has reached its quota, so it refuses all writes",
+                            "raise etcd.quota-backend-bytes, set etcd.auto-compaction-retention, or lower --rate");
+}
+
+// Takes the user's flags out of the options, unless other machines get them as they are.
+Result<UserSettings> take_settings(live::TargetOptions& options) {
+  auto own = options.machines ? UserSettings() : read_user_settings(std::exchange(options.server_flags, {}));
+  if (!own) return own;
+  if (const auto timeouts = options.machines ? timeouts_in(options.server_flags) : own.value().timeouts) {
+    options.heartbeat_interval = timeouts->heartbeat_interval;
+    options.election_timeout = timeouts->election_timeout;
+    options.ready_limit = std::max(options.ready_limit, 6 * options.election_timeout);
+  }
+  return own;
+}
+
+// Daemons that the user's own commands start cannot be told to join, and their data must not be wiped.
+void add_own_procedures(live::SystemControl& system, const GatewayAt& at, const std::shared_ptr<ClientGate>& gate,
+                        const std::shared_ptr<Recovery>& recovery) {
+  system.procedures.learner_ready = [at](const live::NodePlace& node, Duration limit) {
+    return follows_a_leader(at(node.addresses.client), limit);
+  };
+  system.procedures.hold_clients = std::bind_front(&ClientGate::hold, gate);
+  system.procedures.catch_up = std::bind_front(&Recovery::catch_up, recovery);
+  system.procedures.forced_new_cluster = std::bind_front(&Recovery::check_alone, recovery);
+}
+
+void add_status(live::StatusProbe& status, const GatewayAt& at) {
+  // The term in etcd's status is that of the last entry it applied: a new leader still reports the old one.
+  status.in_log = status_in_log;
+  // After a snapshot, etcd reports its old applied index until the next entry. A linearizable read shows the truth.
+  status.has_applied_all = [at](const live::NodePlace& node, Duration limit) {
+    return ask_whether_it_serves(at(node.addresses.client), limit).ok();
+  };
+  status.interval = std::chrono::milliseconds(250);
+}
+
 }  // namespace
 
 live::SystemControl gateway_control(const live::TargetOptions& options) {
-  return control_of(options, gateways_of(options, live::Protocol::json), new_key_prefix(options),
-                    std::make_shared<ClientGate>());
+  return control_of(options, gateways_of(options, live::Protocol::json), new_key_prefix(options), nullptr);
 }
 
 std::vector<SystemEvent> check_revisions(const History& history, std::string_view reads) {
@@ -142,11 +215,18 @@ std::vector<SystemEvent> check_revisions(const History& history, std::string_vie
 }
 
 std::unique_ptr<live::Target> make_etcd_target(live::TargetOptions options) {
-  const GatewayAt at = gateways_of(options, options.access.protocol);
+  const auto own = take_settings(options);
+  const auto launch = std::make_shared<Launch>(own ? own.value() : UserSettings());
+  const bool is_here = !options.machines;
+  std::shared_ptr<const RunUsers> users;
+  if (is_here && !options.access.user.empty())
+    users = std::make_shared<RunUsers>(options.access.user, options.access.password);
+  GatewayAt at = gateways_of(options, options.access.protocol);
+  if (is_here) at = with_own_access(at, launch, users);
   const std::string prefix = new_key_prefix(options);
   const auto gate = std::make_shared<ClientGate>();
   const auto releases = releases_of(options);
-  const auto roster = std::make_shared<Roster>();
+  const auto roster = std::make_shared<Roster>(launch->own.has_peer_tls);
   const auto recovery = std::make_shared<Recovery>(at, roster);
   live::SystemControl system = control_of(options, at, prefix, gate);
   system.ready = [at, releases](const live::Endpoint& node, Duration limit) {
@@ -164,32 +244,26 @@ std::unique_ptr<live::Target> make_etcd_target(live::TargetOptions options) {
     if (!report.failure) report.failure = recovery->failure();
     return report;
   };
-  system.node_spec = [roster, releases](const live::TargetOptions& given, const live::NodePlace& self,
-                                        std::span<const live::NodePlace> all) {
-    return daemon_spec(given, self, all, *roster, *releases);
+  system.node_spec = [roster, releases, launch](const live::TargetOptions& given, const live::NodePlace& self,
+                                                std::span<const live::NodePlace> all) {
+    return daemon_spec(given, self, all, *roster, *releases, *launch);
   };
   system.procedures = version_procedures(at, releases, options.machines ? Downgrades::forbidden : Downgrades::allowed);
-  // Daemons that the user's own commands start cannot be told to join, and their data must not be wiped.
-  if (!options.machines) {
+  if (is_here) {
     system.membership = membership_control(at, prefix, roster);
     if (!options.upgrades.empty()) system.membership->add = after_any_downgrade(system.membership->add, at, releases);
-    system.procedures.learner_ready = [at](const live::NodePlace& node, Duration limit) {
-      return follows_a_leader(at(node.addresses.client), limit);
+    add_own_procedures(system, at, gate, recovery);
+    system.check = [own, releases] {
+      return own ? Result<std::string>(unknown_keys_text(*releases, own.value())) : own.error();
     };
-    system.procedures.hold_clients = std::bind_front(&ClientGate::hold, gate);
-    system.procedures.catch_up = std::bind_front(&Recovery::catch_up, recovery);
-    system.procedures.forced_new_cluster = std::bind_front(&Recovery::check_alone, recovery);
   }
-  system.describe = [at, releases](const live::TargetOptions& given, const live::Daemons&) {
-    return describe_etcd(given, *releases, *at({}).protocol);
+  if (users)
+    system.prepare = [at, users](const live::Endpoint& node, Duration limit) { return users->create(at(node), limit); };
+  system.lost = [gate, is_here] { return lack_of_space(*gate, is_here); };
+  system.describe = [at, releases, launch](const live::TargetOptions& given, const live::Daemons&) {
+    return describe_etcd(given, *releases, launch->own, *at({}).protocol);
   };
-  // The term in etcd's status is that of the last entry it applied: a new leader still reports the old one.
-  system.status.in_log = status_in_log;
-  // After a snapshot, etcd reports its old applied index until the next entry. A linearizable read shows the truth.
-  system.status.has_applied_all = [at](const live::NodePlace& node, Duration limit) {
-    return ask_whether_it_serves(at(node.addresses.client), limit).ok();
-  };
-  system.status.interval = std::chrono::milliseconds(250);
+  add_status(system.status, at);
   return live::make_cluster_target(row.facts, std::move(options), std::move(system));
 }
 

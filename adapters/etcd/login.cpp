@@ -5,6 +5,10 @@
 #include "adapters/live/secrets/secrets.hpp"
 #include "codec/reply.hpp"
 
+#include <faultline/text.hpp>
+
+#include <algorithm>
+
 namespace faultline::etcd {
 
 Login::Token Login::token() const {
@@ -21,6 +25,28 @@ Login::Turn::~Turn() {
 void Login::Turn::got(std::string token) {
   const std::lock_guard lock(login_->mutex_);
   login_->token_ = {login_->token_.number + 1, std::move(token)};
+  login_->accepted_at_ = std::chrono::steady_clock::now();
+  login_->is_doubted_ = false;
+}
+
+void Login::note_acceptance() {
+  const std::lock_guard lock(mutex_);
+  accepted_at_ = std::chrono::steady_clock::now();
+}
+
+void Login::note_timeout(std::chrono::steady_clock::time_point sent) {
+  const std::lock_guard lock(mutex_);
+  is_doubted_ = is_doubted_ || accepted_at_ < sent;
+}
+
+void Login::doubt_token() {
+  const std::lock_guard lock(mutex_);
+  is_doubted_ = true;
+}
+
+bool Login::take_doubt() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(is_doubted_, false) && !token_.text.empty();
 }
 
 std::optional<Login::Turn> Login::turn() {
@@ -64,12 +90,15 @@ Request Login::request() const {
 bool wants_token(const Reply& reply) {
   if (reply.status == 200) return false;
   const auto error = error_in(reply);
-  return error &&
-         (error->message == "etcdserver: invalid auth token" || error->message == "etcdserver: user name is empty" ||
-          error->message == "etcdserver: revision of auth store is old");
+  if (!error) return false;
+  // The maintenance requests of some releases fail with the words of etcd's inner package.
+  constexpr std::string_view messages[] = {
+      "etcdserver: invalid auth token", "etcdserver: user name is empty", "etcdserver: revision of auth store is old",
+      "auth: invalid auth token",       "auth: user name is empty",       "auth: revision in header is old"};
+  return std::ranges::contains(messages, error->message);
 }
 
-std::optional<Error> refusal(const Reply& reply) {
+std::optional<Error> refusal(const Reply& reply, const std::string& key_prefix) {
   if (reply.status == 200) return std::nullopt;
   // Its own certificate would speak for the client else (etcd 3.4 and later).
   if (reply.body.starts_with("CommonName of client"))
@@ -82,8 +111,10 @@ std::optional<Error> refusal(const Reply& reply) {
   if (rejects_password(reply))
     return Error::environment("the user name or password is wrong", "check --user and the source of its password");
   if (denies_permission(reply))
-    return Error::environment("this user may not read and write keys under faultline/",
-                              "etcdctl role grant-permission ROLE --prefix=true readwrite faultline/");
+    return Error::environment(
+        "this user may not read and write keys under " + escape_controls(key_prefix),
+        "name a place where it may with --prefix, or run `etcdctl role grant-permission ROLE --prefix=true readwrite " +
+            escape_controls(key_prefix) + "`");
   return std::nullopt;
 }
 
@@ -101,7 +132,7 @@ Result<std::string> parse_token(const Reply& reply) {
   const auto object = parse_object(reply.body);
   const auto error = object ? parse_error(object->root()) : std::nullopt;
   if (error && error->message == "etcdserver: authentication is not enabled") return std::string();
-  if (auto refused = refusal(reply)) return *refused;
+  if (auto refused = refusal(reply, {})) return *refused;
   if (error) return Error::environment(live::mask_secrets(error->to_string()));
   const auto token = object && reply.status == 200 ? field(object->root(), "token") : std::nullopt;
   const auto text = token ? as_text(*token) : std::nullopt;

@@ -43,6 +43,14 @@ class Login {
   // Nothing: somebody is asking already.
   std::optional<Turn> turn();
 
+  // A member waits until it has applied the entry that made a token. After a restore from an older backup that never
+  // happens, and it refuses nothing. So a timeout casts doubt on the token, unless some member has accepted it meanwhile.
+  void note_acceptance();
+  void note_timeout(std::chrono::steady_clock::time_point sent);
+  void doubt_token();
+  // Returns true to one caller, who should ask for another token.
+  [[nodiscard]] bool take_doubt();
+
   // Once the password has been refused, it is not sent again: failed logins raise alerts, and cost the server much time.
   void note_rejection(Error error);
   // A rejection ends when the password file holds another password, which then replaces the refused one. The file is not
@@ -60,7 +68,8 @@ class Login {
   mutable std::mutex mutex_;                          // guards everything below
   std::string password_;
   Token token_;
-  bool is_asking_ = false;
+  bool is_asking_ = false, is_doubted_ = false;
+  std::chrono::steady_clock::time_point accepted_at_;
   std::optional<Error> rejection_;
   std::chrono::steady_clock::time_point rejected_at_;
 };
@@ -68,7 +77,7 @@ class Login {
 // Whether a request was refused unread, for want of a token that is taken.
 bool wants_token(const Reply& reply);
 // Why the gateway lets nobody in like that, and what would help; nothing: that is not what the reply says.
-std::optional<Error> refusal(const Reply& reply);
+std::optional<Error> refusal(const Reply& reply, const std::string& key_prefix);
 bool rejects_password(const Reply& reply);
 // The user is known, and may not do this.
 bool denies_permission(const Reply& reply);

@@ -25,7 +25,7 @@ std::string named(const Gateway& gateway, std::string_view what) {
 
 // The reply, unless it says that nobody gets in like that.
 Result<Reply> let_in(const Gateway& gateway, Result<Reply> reply) {
-  const auto refused = reply ? refusal(reply.value()) : std::nullopt;
+  const auto refused = reply ? refusal(reply.value(), gateway.key_prefix) : std::nullopt;
   if (refused) return Error::environment(named(gateway, refused->message), refused->remedy);
   return reply;
 }
@@ -113,7 +113,7 @@ Result<MemberStatus> ask_whether_it_serves(const Gateway& gateway, Duration limi
         "name the members of a real etcd; kine serves only the requests that Kubernetes sends");
   if (!is_withheld && status.value().leader == 0) return Error::environment(named(gateway, "knows no leader"));
 
-  auto read = Conversation::start(probe_invocation("read"), {});
+  auto read = Conversation::start(probe_invocation("read"), {.key_prefix = gateway.key_prefix});
   FL_ASSERT(read.ok());
   const auto reply =
       let_in(gateway, call(gateway, read.value().request(), deadline - std::chrono::steady_clock::now()));

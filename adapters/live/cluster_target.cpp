@@ -3,6 +3,9 @@
 
 #include <atomic>
 #include <mutex>
+#include <thread>
+
+#include "history/base/phrases.hpp"
 
 namespace faultline::live {
 
@@ -29,7 +32,16 @@ class BuiltInTarget final : public ClusterTarget {
 
   Result<void> set_up() override {
     if (auto found = find_programs(); !found) return found;
+    const auto checked = system_.check ? system_.check() : std::string();
+    if (!checked) return checked.error();
+    ignored_settings_ = checked.value();
     auto up = cluster_->set_up();
+    if (up && system_.prepare) {
+      const std::jthread in_client_network([&] {
+        up = enter_client_network();
+        if (up) up = system_.prepare(client_endpoint(nodes().front()), options_.ready_limit);
+      });
+    }
     has_keys_ = up && system_.remove_keys && options_.machines && options_.machines->keeps_data();
     return up;
   }
@@ -53,10 +65,17 @@ class BuiltInTarget final : public ClusterTarget {
     Daemons known = daemons();
     if (known.version.empty()) known.version = "unknown";
     auto description = system_.describe(options_, known);
+    if (!options_.server_flags.empty()) description["flags"] = join(options_.server_flags, " ");
+    if (!ignored_settings_.empty()) description["ignored settings"] = ignored_settings_;
     description["network"] = cluster_->network_description();
     const std::lock_guard lock(mutex_);
     if (system_.status.compare) description[replica_summary_key] = replica_summary_;
     return description;
+  }
+
+  std::optional<Error> lost() const override {
+    const auto reason = system_.lost ? system_.lost() : std::nullopt;
+    return reason ? reason : ClusterTarget::lost();
   }
 
   std::map<std::string, std::string> unavailable_faults() const override {
@@ -132,6 +151,7 @@ class BuiltInTarget final : public ClusterTarget {
   mutable std::mutex mutex_;  // guards daemons_.version and replica_summary_, which the cluster's threads set
   Daemons daemons_;
   std::string replica_summary_ = "not reached";
+  std::string ignored_settings_;
   std::atomic<bool> has_keys_ = false;
 };
 

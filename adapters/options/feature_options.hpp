@@ -18,7 +18,7 @@ inline constexpr FeatureOptions feature_options[] = {
     {"suite", "preset|messages|landmarks"},
     {"guest", "deterministic"},
     {"deployment",
-     "endpoints|inventory|mark|cacert|cert|key|user|password-file|cluster|command|actions-file|via|with|dry-run|"
+     "endpoints|inventory|mark|cacert|cert|key|prefix|password-file|cluster|command|actions-file|via|with|dry-run|"
      "max-outage|quiet-for|expect-voters|repair|allow-quorum-loss|allow-no-effect"}};
 
 }  // namespace faultline::cli

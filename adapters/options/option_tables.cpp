@@ -95,8 +95,11 @@ std::vector<OptionSpec> access_options() {
       {"cert", text, "FILE", "", "", ""},
       {"key", text, "FILE", "", "", ""},
       {"user", text, "NAME[:PASSWORD]", "",
-       "user name and password for the cluster (default: the environment variables of etcdctl or redis-cli)", ""},
+       "user name and password for the cluster (default: the environment variables of etcdctl or redis-cli); in an "
+       "etcd that faultline starts, it turns authentication on",
+       "", rare, hunt_and_suite, all_runs},
       {"password-file", text, "FILE", "", "", ""},
+      {"prefix", text, "TEXT", "", "etcd: put the run's keys under TEXT/faultline/, where the user has rights", ""},
   });
 }
 
@@ -143,8 +146,9 @@ std::vector<OptionSpec> system_and_client_options() {
        "server program to run for " + cluster_targets(", ") +
            " (default: found in PATH), or a Maelstrom node; also --bin",
        "", rare, hunt_and_suite, all_runs},
-      {"server-flags", text, "FLAGS", "", "more flags for the daemon, separated by spaces; also --set etcd.FLAG=VALUE",
-       "", rare, hunt_and_suite},
+      {"server-flags", text, "FLAGS", "",
+       "more flags for the daemon, separated by spaces; also --set etcd.FLAG=VALUE, as in etcd.config-file=FILE", "",
+       rare, hunt_and_suite},
       {"upgrade-to", list, "PROGRAM,…", "", "the next version of the server program, or several, to test an upgrade",
        "", rare, hunt_and_suite},
       {"rollback", flag, "", "", "promise that an upgrade can be rolled back, and test that too", "", rare,

@@ -24,6 +24,7 @@
 #include "password.hpp"
 #include "request.hpp"
 #include "secret_options.hpp"
+#include "server_flags.hpp"
 #include "shipped.hpp"
 #include "suggestions.hpp"
 
@@ -261,12 +262,8 @@ void RequestReader::assign_dotted(const std::string& name, const std::string& te
   if (find_option(*verb_, "nemesis") == nullptr) return assign(name, text, place);
   if (parts.size() == 2 && (parts[0] == "mvcc" || parts[0] == "maelstrom"))
     return assign(parts[0], parts[1] + "=" + text, place);
-  if (parts.size() == 2 && parts[0] == "etcd") {
-    if (text.find(' ') == std::string::npos) return assign("server-flags", "--" + parts[1] + "=" + text, place);
-    problems_.push_back(
-        fmt::format("{}: error: {}: the value of a flag cannot contain a space", place, escape_controls(name)));
-    return;
-  }
+  if (parts.size() == 2 && parts[0] == "etcd")
+    return assign("server-flags", text_of_flags({"--" + parts[1] + "=" + text}), place);
   if (parts.size() != 3 || parts[0] != "nemesis") {
     problems_.push_back(
         fmt::format("{}: error: unknown key '{}'; nested keys are nemesis.FAULT.PARAMETER, parameters.NAME, mvcc.NAME "

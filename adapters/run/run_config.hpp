@@ -59,6 +59,7 @@ struct SystemConfig {
   std::vector<std::string> upgrades;  // further versions of it
   bool promises_rollback = false;
   std::vector<std::string> server_flags = {};     // the user's own
+  std::optional<Duration> election_timeout = {};  // if those decide it
   std::optional<std::uint64_t> log_entries = {};  // between two snapshots of etcd, and kept after one
   std::optional<std::uint64_t> gomaxprocs = {};
   std::string reads, fsync = "always";

@@ -46,6 +46,8 @@ Result<Nemesis> drawn_faults(const RunConfig& config) {
   NemesisOptions options{.seed = config.seed};
   options.drawing = drawing_of(config);
   options.tastes = pinned_weights(config.faults);
+  // An election begins within two timeouts, and a fault should outlast it.
+  options.interval = std::max(options.interval, 3 * options.drawing.scale);
   if (config.mvcc) options.interval = config.mvcc->fault_interval;
   options.intervals.insert(config.faults.intervals.begin(), config.faults.intervals.end());
   if (config.faults.clock_skew) prefer_jumps(options.tastes["clock"], config.system.row->facts);

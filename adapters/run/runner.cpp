@@ -94,6 +94,8 @@ Result<FinishedRun> execute_here(RunConfig config, const RunPlan& plan, const Ru
   if (ran) input.goals = probe_goals(config, ran.value().history, run.probes);
   if (ran) input.properties = run_properties(config, ran.value().history, run.probes);
   const auto versions = target.describe();
+  if (const auto ignored = versions.find("ignored settings"); ran && ignored != versions.end())
+    input.goals.push_back({.area = TestGoal::Area::probe, .name = "some of your settings", .reason = ignored->second});
   RunRemarks remarks = target.remarks();
   remarks.effect = run.probes.effect;
   for (const auto& extension : config.extensions) extension->add_remarks(run, remarks);

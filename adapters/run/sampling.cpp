@@ -46,6 +46,7 @@ Drawing drawing_of(const RunConfig& config) {
     }
   }
   if (config.system.is_leaderless) drawing.has_leader = false;
+  drawing.scale = config.system.election_timeout.value_or(drawing.scale);
   if (config.mvcc) drawing.scale = config.mvcc->election_timeout;
   drawing.drift = clock_promise_of(config.system).max_drift;
   return drawing;

@@ -1,5 +1,6 @@
 // The findings on a campaign's page: a card for each, and the tables that accept them.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -117,6 +118,7 @@ std::string_view tone_of(const CampaignFinding& finding) {
 }
 
 std::string status_text(const CampaignFinding& finding) {
+  if (finding.state == FindingState::known && !finding.example.known_bug.name.empty()) return "a known bug";
   if (finding.state == FindingState::known && !finding.until.empty()) return "accepted until " + outside(finding.until);
   if (finding.state == FindingState::overdue) return "overdue: was accepted until " + outside(finding.until);
   return state_text(finding);
@@ -200,7 +202,11 @@ std::vector<std::string> known_table_lines(const std::vector<CampaignFinding>& f
   for (const CampaignFinding& f : findings) {
     if (!f.why.empty() || ++count > most_drawn_findings) continue;
     lines.insert(lines.end(), {"[[known]]", line("target", f.target)});
-    lines.push_back(f.example.cause.empty() ? line("class", f.example.detector) : line("cause", f.example.cause));
+    if (!f.unconfirmed_reads.empty()) {
+      lines.push_back(fmt::format(R"(cause = ["{}"])", fmt::join(causes_of_unconfirmed_reads, R"(", ")")));
+    } else {
+      lines.push_back(f.example.cause.empty() ? line("class", f.example.detector) : line("cause", f.example.cause));
+    }
     if (f.example.cause.empty() && f.example.is_of_nodes()) lines.push_back(line("signature", f.example.signature));
     if (!f.tests.empty()) lines.push_back("tests = [\"" + join(f.tests, "\", \"") + "\"]");
     lines.insert(lines.end(), {"until = YYYY-MM-DD", line("why", ""), ""});

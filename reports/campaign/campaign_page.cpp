@@ -13,6 +13,7 @@
 #include "html/frame.hpp"
 #include "html/html_checks.hpp"
 #include "html_overview.hpp"
+#include "target_comparison.hpp"
 #include "target_situations.hpp"
 #include "text/tested_programs.hpp"
 #include "words.hpp"
@@ -140,8 +141,13 @@ void write_campaign_summary(HtmlWriter& html, const CampaignReport& report, cons
   const bool is_quiet = leading == nullptr && campaign_exit_code(report) == 0;
   const bool has_only_refusals = leading == nullptr && !refused_tests(report).empty();
   if (has_only_refusals) write_changes_card(html, changes_of(report));
+  // Targets with the same runs are there to be compared. Otherwise a finding comes first.
+  const auto has_same_runs = [&](const ComparedTarget& one) { return one.cells == report.targets.front().cells; };
+  const bool opens_with_targets = std::ranges::all_of(report.targets, has_same_runs);
+  if (opens_with_targets) write_comparison(html, report);
   if (is_quiet) write_last_nights(html, report, extras.trends);
   write_columns(html, ColumnWidths::wide_and_narrow, news, tested);
+  if (!opens_with_targets) write_comparison(html, report);
   if (!is_quiet) write_last_nights(html, report, extras.trends);
   if (!has_only_refusals) write_changes_card(html, changes_of(report));
   if (leading != nullptr) write_checks_card(html, report);

@@ -5,6 +5,7 @@
 
 #include "campaign_words.hpp"
 #include "finding_title.hpp"
+#include "history/base/phrases.hpp"
 #include "properties/property_list.hpp"
 
 namespace faultline {
@@ -46,6 +47,14 @@ void merge_consistency_claims(std::vector<Property>& list) {
   list = std::move(merged);
 }
 
+std::string title_with_reason(const CampaignFinding& finding) {
+  std::vector<std::string> reasons;
+  if (!finding.unconfirmed_reads.empty()) reasons.push_back("--reads " + finding.unconfirmed_reads + " allows that");
+  if (finding.state == FindingState::known)
+    reasons.push_back(finding.why.empty() ? "known" : "known: " + outside(finding.why));
+  return finding_title(finding) + (reasons.empty() ? "" : " (" + join(reasons, "; ") + ")");
+}
+
 }  // namespace
 }  // namespace reports
 
@@ -59,7 +68,7 @@ std::vector<Property> campaign_properties(const CampaignReport& report) {
   }
   for (const CampaignFinding& one : report.findings) {
     const Finding& finding = one.example;
-    const std::string title = finding_title(one) + (one.state == FindingState::known ? " (known)" : "");
+    const std::string title = title_with_reason(one);
     const auto add = [&](const Finding& seen) {
       add_finding(list, seen, title);
       if (one.state != FindingState::known) add_finding(fresh, seen, title);

@@ -8,6 +8,7 @@
 #include "finding_title.hpp"
 #include "history/base/phrases.hpp"
 #include "properties/property_list.hpp"
+#include "target_comparison.hpp"
 #include "text/tested_programs.hpp"
 #include "words.hpp"
 
@@ -78,6 +79,7 @@ std::string closing_rows(const CampaignReport& report, const std::string& page, 
   const std::string headline = campaign_headline(report);
   const std::size_t end_of_mark = headline.find(' ');
   std::string text = spoken(campaign_sentence(report)) + "\n";
+  if (!report.targets.empty()) text += comparison_sentence(report) + "\n";
   if (campaign_counts(report).canaries_missed > 0) text += fmt::format("{}\n", advice_on_planted_bugs);
   text += painted_mark(headline.substr(0, end_of_mark), style) + headline.substr(end_of_mark) + "\n";
   if (const std::string programs = tested_programs(report); !programs.empty()) text += "system: " + programs + "\n";

@@ -13,6 +13,7 @@
 #include "history/base/phrases.hpp"
 #include "pictures/badge.hpp"
 #include "properties/property_list.hpp"
+#include "target_comparison.hpp"
 #include "target_situations.hpp"
 #include "text/annotation_lines.hpp"
 #include "text/escapes.hpp"
@@ -112,7 +113,7 @@ std::string first_screen(const CampaignReport& report, const std::vector<Propert
   const std::string subject = (programs.empty() ? "" : programs + " · ") + date_and_commit(report.utc, report.commit);
   const std::string opening = fmt::format("## {}\n\n{}\n\n{}\n", as_prose(campaign_headline(report)), as_prose(subject),
                                           as_prose(campaign_sentence(report)));
-  return opening +
+  return opening + comparison_for_markdown(report) +
          (report.comparison ? changes_for_markdown(changes_of(report)) + findings + tested : tested + findings);
 }
 

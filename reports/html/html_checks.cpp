@@ -28,7 +28,7 @@ void write_check_rows(HtmlWriter& html, std::span<const Property> checks) {
     html.open("li", {{"class", std::string(mark.tone)}}).element("b", {}, mark.glyph);
     const bool is_broken = check.state() == Property::State::broken;
     const std::string title = is_broken ? failure_of(check) : outside(check.claim);
-    html.element("span", {}, check.is_known ? "Known to fail: " + outside(check.claim) : title).open("div");
+    html.element("span", {}, check.is_known ? title + " (known)" : title).open("div");
     for (const std::string& line : property_details(check)) html.value_element("div", {}, line);
     html.close("div").close("li").line_break();
   }

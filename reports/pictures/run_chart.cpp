@@ -47,6 +47,7 @@ std::string hit_word(const FaultBand& band) {
                                                                      {FaultKind::truncate, "file cut short"},
                                                                      {FaultKind::pressure, "slowed"}}};
   if (band.kind == FaultKind::mark) return band.target;
+  if (band.is_downgrade) return "downgraded";
   if (band.kind_name == "gate") return "messages controlled";
   if (band.kind == FaultKind::partition) return cut_label(band.cut);
   if (band.cuts_power && band.kind != FaultKind::crash_point) return "power loss";

@@ -127,6 +127,17 @@ std::string fault_target(const FaultRecord& fault) {
   return cut(text.empty() && shape.is_string() ? "(" + outside(shape.as_text(), 40) + ")" : text, 80);
 }
 
+void add_change_of_version(FaultBand& band, const FaultRecord& fault) {
+  for (const Value& change : {fault.stop.done.get("change"), fault.start.done.get("change")}) {
+    if (!change.is_map()) continue;
+    band.is_downgrade = change.get("downgrade") == Value(true);
+    band.versions = fmt::format("from {} to {}", outside(bare_text(change.get("from")), 40),
+                                outside(bare_text(change.get("to")), 40));
+  }
+  for (const auto& [node, program] : entries_in(fault.stop.done.get("upgraded")))
+    band.changed_later.insert(bare_text(node));
+}
+
 FaultBand band_of(const FaultRecord& fault) {
   const Value &links = fault.parameter("links"), &action = fault.parameter("name");
   FaultBand band{.kind = fault.kind,
@@ -145,6 +156,7 @@ FaultBand band_of(const FaultRecord& fault) {
   for (const Value& undone : {fault.start.done.get("undone"), fault.stop.done.get("undone")}) {
     if (undone.is_string()) band.undone = outside(undone.as_text(), 400);
   }
+  if (fault.kind == FaultKind::upgrade) add_change_of_version(band, fault);
   band.cut = cut_of(fault);
   // A node is cut off only from others that are not.
   if (band.cut == Cut::some_links || band.affected == fault.cluster) band.links = links_in_words(cut_links(fault));
@@ -326,6 +338,10 @@ std::string FaultBand::in_words() const {
   if (kind == FaultKind::packet) return "a fault began on " + packets + (amount.empty() ? "" : " (" + amount + ")");
   if (kind == FaultKind::clock)
     return "the clock of " + who + " was changed" + (amount.empty() ? "" : " (" + amount + ")");
+  if (kind == FaultKind::upgrade && !versions.empty())
+    return fmt::format("{} {} {} {}{}", who, affected.size() > 1 ? "were" : "was",
+                       is_downgrade ? "downgraded" : "upgraded", versions,
+                       changed_later.empty() ? "" : ", and later " + node_names(changed_later));
   constexpr std::pair<FaultKind, const char*> done_to[] = {
       {FaultKind::partition, "cut off"},   {FaultKind::kill, "killed"},      {FaultKind::pause, "paused"},
       {FaultKind::restart, "restarted"},   {FaultKind::upgrade, "upgraded"}, {FaultKind::wipe, "wiped"},

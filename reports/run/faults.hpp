@@ -46,8 +46,12 @@ struct FaultBand {
   bool had_no_effect = false;  // by its own counters
   bool upsets_timers = false;  // a change of the monotonic clock that is more than a slight drift
   bool holds_syncs = false;    // a power loss before which the node ran for a while without completing a sync
+  bool is_downgrade = false;
+  std::string versions = {};                 // of an upgrade: "from 3.6.18 to 3.7.5"
+  std::set<std::string> changed_later = {};  // the nodes that got that version only when the fault ended
 
   [[nodiscard]] std::string name() const {
+    if (is_downgrade) return "downgrade";
     return cuts_power && !is_idle ? "power loss" : action.empty() ? kind_name : action;
   }
   [[nodiscard]] bool covers(EventIndex event) const { return from <= event && (to == none || event < to); }

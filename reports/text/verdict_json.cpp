@@ -16,6 +16,7 @@
 #include "properties/program_properties.hpp"
 #include "properties/property_list.hpp"
 #include "run/goal_list.hpp"
+#include "run/timings.hpp"
 #include "stored/fields.hpp"
 #include "stored/versions.hpp"
 #include "story.hpp"
@@ -314,6 +315,8 @@ std::string render_verdict_json(const Conclusion& conclusion) {
     json["observed"].push_back({{"detector", seen.detector}, {"sentence", spoken(seen.sentence)}});
   if (!input.story.empty()) json["story"] = json_list(input.story, spoken);
   if (input.run) write_run(json, *input.run);
+  if (const Timings timings = input.run ? timings_of(*input.history) : Timings(); !timings.empty())
+    json["timings"] = stored_fields::FieldWriter<Json>::write(timings);
   if (input.online) json["online"] = online_json(*input.online);
   json.update(
       {{"source", text_or_null(history_file(input))}, {"utc", text_or_null(input.utc)}, {"tool", Json::object()}});

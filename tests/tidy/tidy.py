@@ -71,7 +71,8 @@ ROOMS = {
     'adapters/run': (('history', 'checker', 'workloads', 'nemesis', 'reports', 'adapters/platform', 'adapters/run/results',
                       'adapters/live', 'adapters/description'), False),
     'adapters/configure': (('history', 'checker', 'workloads', 'nemesis', 'adapters/platform', 'adapters/options', 'adapters/live',
-                            'adapters/description', 'adapters/run', 'adapters/run/results', 'adapters/run/model_program'), False),
+                            'adapters/description', 'adapters/run', 'adapters/run/results', 'adapters/run/model_program',
+                            'adapters/etcd/settings/user_settings.hpp', 'adapters/etcd/settings/program_check.hpp'), False),
     'adapters/cli': (None, False),
     'tests': (None, False),
 

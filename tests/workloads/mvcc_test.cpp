@@ -11,16 +11,35 @@ namespace {
 
 MvccSettings sampled_settings(const MvccChoices& choices) { return sample_mvcc_settings(choices).value(); }
 
-TEST(MvccSettings, SeedsDrawEachOneDifferentlyAndAPinChangesNoOther) {
+TEST(MvccSettings, SeedsDrawEachOneDifferentlyAndAPinChangesOnlyThoseInItsWay) {
   std::map<std::string, std::set<std::string>> values;
   for (std::uint64_t seed = 0; seed < 200; ++seed) {
     std::vector<std::string> pins = pins_of(sampled_settings({.seed = seed}));
     for (const std::string& pin : pins) values[pin.substr(0, pin.find('='))].insert(pin);
     EXPECT_EQ(pins_of(sampled_settings({.seed = seed + 1, .pinned = pins})), pins);
     *std::ranges::find_if(pins, [](const std::string& pin) { return pin.starts_with("watches="); }) = "watches=7";
+    pins.front() = "kubernetes=off";  // Its traffic has a number of watches of its own.
     EXPECT_EQ(pins_of(sampled_settings({.seed = seed, .pinned = {"watches=2", "watches=7"}})), pins);
   }
   for (const auto& [name, seen] : values) EXPECT_TRUE(seen.size() > 1 || name == "compact-at-deletes") << name;
+}
+
+TEST(MvccSettings, NoSampledOneKeepsAPinFromItsEffect) {
+  for (std::uint64_t seed = 0; seed < 100; ++seed) {
+    const MvccSettings settings =
+        sampled_settings({.seed = seed, .pinned = {"leases=on", "physical=on", "create-after-progress=on"}});
+    EXPECT_TRUE(!settings.kubernetes && settings.compaction > 0s && settings.progress) << seed;
+  }
+}
+
+TEST(MvccSettings, FaultsAreSizedByTheElectionTimeoutOfTheServer) {
+  for (std::uint64_t seed = 0; seed < 100; ++seed) {
+    const MvccSettings settings = sampled_settings({.seed = seed, .election_timeout = 2500ms});
+    EXPECT_EQ(settings.election_timeout, 2500ms);
+    EXPECT_GE(settings.fault_interval, 2500ms);
+    const std::vector<std::string> pins = pins_of(settings);
+    EXPECT_EQ(pins_of(sampled_settings({.seed = seed, .pinned = pins, .election_timeout = 2500ms})), pins);
+  }
 }
 
 TEST(MvccSettings, ASharedClusterIsNeverCompactedDefragmentedOrSentAnOldRangeInAWrite) {

@@ -52,6 +52,7 @@ struct MvccChoices {
   bool sets_server = true;  // false: batch limit, catch-up entries and progress interval stay at the defaults
   bool is_etcd = false;
   bool may_be_heavy = false;  // a fifth of the seeds put the most pressure on the server in every way at once
+  std::optional<Duration> election_timeout = {};  // if the server's own settings decide it
 };
 
 // Bad input: an unknown name, a malformed value, or a pinned value that the cluster or an avoided finding rules out.
@@ -65,7 +66,7 @@ struct MvccRun {
   bool has_faults, has_random_faults;
 };
 // The names of the pins that ask for something that this run does not do, each with the reason. A pin that turns
-// something off is never one, and neither is one that only a sampled setting keeps from having an effect.
+// something off is never one.
 std::map<std::string, std::string> idle_settings(const std::vector<std::string>& pinned, const MvccSettings& settings,
                                                  const MvccRun& run);
 

@@ -162,6 +162,22 @@ Result<std::vector<Constraint>> constraints_of(const MvccChoices& choices) {
   return constraints;
 }
 
+constexpr std::string_view not_in_kubernetes =
+    "range-deletes transactions old-ranges old-ranges-in-writes serializable leases watches start-recent "
+    "start-compacted start-future create-after-progress";
+
+// No sampled setting may keep a pinned one from having an effect.
+void make_room_for(const std::vector<std::string>& pins, MvccSettings& sampled) {
+  for (const std::string& pin : pins) {
+    if (pin.ends_with("=off")) continue;
+    const std::string name = pin.substr(0, pin.find('='));
+    if (std::ranges::contains(split(not_in_kubernetes, ' '), name)) sampled.kubernetes = false;
+    if (name == "create-after-progress") sampled.progress = true;
+    if ((name == "compact-newest" || name == "physical") && sampled.compaction == Duration())
+      sampled.compaction = std::chrono::milliseconds(500);
+  }
+}
+
 }  // namespace
 
 std::vector<MvccSettingInfo> mvcc_setting_infos() {
@@ -192,12 +208,20 @@ Result<MvccSettings> sample_mvcc_settings(const MvccChoices& choices) {
     settings.watches = std::min<std::uint64_t>(settings.watches, 8);
     settings.stalls = false;
   }
+  if (choices.election_timeout) {
+    // The sampled durations suit the sampled timeouts.
+    const auto suited = settings.fault_interval / std::chrono::milliseconds(1) * *choices.election_timeout / 300;
+    settings.fault_interval =
+        std::max<Duration>(settings.fault_interval, std::chrono::floor<std::chrono::milliseconds>(suited));
+  }
+  make_room_for(choices.pinned, settings);
   std::map<const Setting*, std::string> pinned;
   for (const std::string& pin : choices.pinned) {
     const auto row = apply_pin(settings, pin);
     if (!row) return row.error();
     pinned[row.value()] = pin_of(settings, *row.value());
   }
+  settings.election_timeout = choices.election_timeout.value_or(settings.election_timeout);
   const auto constraints = constraints_of(choices);
   if (!constraints) return constraints.error();
   for (const Constraint& constraint : constraints.value()) {
@@ -220,13 +244,10 @@ std::map<std::string, std::string> idle_settings(const std::vector<std::string>&
       {"batch-limit catch-up-entries progress-interval", run.starts_etcd, "needs --target etcd on this machine"},
       {"election-timeout", run.starts_server || run.has_faults, "needs a built-in target on this machine, or faults"},
       {"fault-interval", run.has_random_faults, "needs faults that come from neither --preset nor --schedule"},
-      {"compact-newest physical",
-       settings.compaction > Duration() || !(is_pinned("compaction") || settings.others_write),
+      {"compact-newest physical", settings.compaction > Duration(),
        "has no effect, since no client compacts in this run"},
-      {"create-after-progress", settings.progress || !is_pinned("progress"), "has no effect with progress=off"},
-      {"range-deletes transactions old-ranges old-ranges-in-writes serializable leases watches start-recent "
-       "start-compacted start-future create-after-progress",
-       !settings.kubernetes || !is_pinned("kubernetes"), "has no effect with kubernetes=on"}};
+      {"create-after-progress", settings.progress, "has no effect with progress=off"},
+      {not_in_kubernetes, !settings.kubernetes, "has no effect with kubernetes=on"}};
   const std::vector<std::string> values = pins_of(settings);
   std::map<std::string, std::string> idle;
   for (const auto& [names, is_met, reason] : needs) {

@@ -69,6 +69,8 @@ constexpr DefiniteError definite_errors[] = {
     {3, "etcdserver: user name is empty"},
     {3, "etcdserver: revision of auth store is old"},
     {5, "etcdserver: requested lease not found"},
+    // The server sends the client's form of this error, which has lost the code of its definition.
+    {2, "etcdserver: too many requests"},
     {8, "etcdserver: too many requests"},
     {9, "etcdserver: lease already exists"},
     {9, "etcdserver: not leader"},

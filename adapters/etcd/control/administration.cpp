@@ -95,13 +95,14 @@ live::MembershipControl membership_control(const GatewayAt& at, const std::strin
                                            const std::shared_ptr<Roster>& roster) {
   // etcd 3.4 lists members from the contact's own state; a linearizable read brings that up to date.
   const auto step = [&](std::function<Result<void>(const MemberChange&, const NodeName&)> change) {
-    return [at, prefix, change = std::move(change)](const live::NodePlace& contact, const live::NodePlace& node,
-                                                    Duration limit) -> Result<void> {
+    return [at, prefix, roster, change = std::move(change)](const live::NodePlace& contact, const live::NodePlace& node,
+                                                            Duration limit) -> Result<void> {
       const Gateway gateway = at(contact.addresses.client);
       const auto current = ask_revision(gateway, prefix, limit);
       auto members = current ? ask_members(gateway, limit) : current.error();
       if (!members) return members.error();
-      return change({gateway, std::move(members).value(), http_url(node.addresses.peer_advertise), limit}, node.name);
+      return change({gateway, std::move(members).value(), roster->url_of(node.addresses.peer_advertise), limit},
+                    node.name);
     };
   };
   const auto remove = [roster](const MemberChange& change, const NodeName&) {

@@ -20,6 +20,9 @@ std::map<std::string, live::PrepareAction> gateway_actions(const GatewayAt& at, 
 // The peer URLs of the members when each node was last added. A new member must be started with exactly those.
 class Roster {
  public:
+  explicit Roster(bool has_peer_tls) : scheme_(has_peer_tls ? "https://" : "http://") {}
+
+  [[nodiscard]] std::string url_of(const live::Endpoint& peer) const { return scheme_ + peer.to_string(); }
   void set(const NodeName& node, std::set<std::string> peers);
   [[nodiscard]] std::set<std::string> get(const NodeName& node) const;
   // The ids of the members that have left, which no list of members may have again.
@@ -27,12 +30,11 @@ class Roster {
   [[nodiscard]] std::set<std::uint64_t> removed() const;
 
  private:
+  const std::string scheme_;
   mutable std::mutex mutex_;
   std::map<NodeName, std::set<std::string>> peers_;
   std::set<std::uint64_t> removed_;
 };
-
-inline std::string http_url(const live::Endpoint& endpoint) { return "http://" + endpoint.to_string(); }
 
 // New members join as learners.
 live::MembershipControl membership_control(const GatewayAt& at, const std::string& prefix,

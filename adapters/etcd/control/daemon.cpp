@@ -1,11 +1,14 @@
 #include "daemon.hpp"
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include <unistd.h>
 
 #include <fstream>
+
+#include <faultline/formats.hpp>
+
+#include "history/value_parts.hpp"
 
 namespace faultline::etcd {
 namespace {
@@ -28,21 +31,57 @@ std::string initial_cluster(const live::NodePlace& self, std::span<const live::N
   const std::set<std::string> peers = roster.get(self.name);
   std::string text;
   for (const live::NodePlace& place : all) {
-    const std::string url = http_url(place.addresses.peer_advertise);
+    const std::string url = roster.url_of(place.addresses.peer_advertise);
     if (self.joins ? peers.contains(url) : place.index < founders)
       text += fmt::format("{}{}={}", text.empty() ? "" : ",", place.name, url);
   }
   return text;
 }
 
-bool needs_config_file(const live::TargetOptions& options) {
-  return (options.mvcc || options.catch_up_entries) && !options.machines && options.server_flags.empty();
+bool samples_settings(const live::TargetOptions& options, const UserSettings& own) {
+  return (options.mvcc || options.catch_up_entries) && !options.machines && own.empty();
+}
+
+Setting setting_of(const Value& value) { return {bare_text(value), value}; }
+
+Settings identity_of(const live::TargetOptions& options, const live::NodePlace& self,
+                     std::span<const live::NodePlace> all, const Roster& roster, bool has_client_tls) {
+  const std::string client_url = (has_client_tls ? "https://" : "http://") + self.addresses.client.to_string();
+  // etcd creates its data directory, with the rights that it wants.
+  return {{"name", setting_of(self.name)},
+          {"data-dir", setting_of((self.data_directory / "etcd").string())},
+          {"listen-peer-urls", setting_of(roster.url_of(self.addresses.peer_listen))},
+          {"initial-advertise-peer-urls", setting_of(roster.url_of(self.addresses.peer_advertise))},
+          {"listen-client-urls", setting_of(client_url)},
+          {"advertise-client-urls", setting_of(client_url)},
+          {"initial-cluster", setting_of(initial_cluster(self, all, options.nodes, roster))},
+          {"initial-cluster-state", setting_of(self.joins ? "existing" : "new")},
+          {"initial-cluster-token", setting_of("faultline-" + options.run_id)}};
+}
+
+std::string file_text(const Settings& settings) {
+  using Entries = std::vector<std::pair<Value, Value>>;
+  Entries top, of_clients, of_peers;
+  for (const auto& [name, setting] : settings) {
+    constexpr std::string_view peer = "peer-";
+    if (!name.ends_with("-file") && !name.ends_with("client-cert-auth")) {
+      top.emplace_back(name, setting.in_file);
+    } else if (name.starts_with(peer)) {
+      of_peers.emplace_back(name.substr(peer.size()), setting.in_file);
+    } else {
+      of_clients.emplace_back(name, setting.in_file);
+    }
+  }
+  if (!of_clients.empty()) top.emplace_back("client-transport-security", Value::map(std::move(of_clients)));
+  if (!of_peers.empty()) top.emplace_back("peer-transport-security", Value::map(std::move(of_peers)));
+  return to_json(Value::map(std::move(top))) + "\n";
 }
 
 }  // namespace
 
-std::map<std::string, std::uint64_t> tuning_for(const live::TargetOptions& options, Release release) {
-  if (!needs_config_file(options)) return {};
+std::map<std::string, std::uint64_t> tuning_for(const live::TargetOptions& options, const UserSettings& own,
+                                                Release release) {
+  if (!samples_settings(options, own)) return {};
   // 3.6 refuses a setting under both of its names, and 3.7 silently ignores the old one.
   const bool has_stable_names = !release.is_known() || release.minor >= 6;
   const std::string prefix = has_stable_names ? "" : "experimental-";
@@ -65,37 +104,32 @@ std::map<std::string, std::uint64_t> tuning_for(const live::TargetOptions& optio
 }
 
 live::NodeSpec daemon_spec(const live::TargetOptions& options, const live::NodePlace& self,
-                           std::span<const live::NodePlace> all, const Roster& roster, Releases& releases) {
-  nlohmann::ordered_json settings{
-      {"name", self.name},
-      {"data-dir", (self.data_directory / "etcd").string()},  // created by etcd, with the rights it wants
-      {"listen-peer-urls", http_url(self.addresses.peer_listen)},
-      {"initial-advertise-peer-urls", http_url(self.addresses.peer_advertise)},
-      {"listen-client-urls", http_url(self.addresses.client)},
-      {"advertise-client-urls", http_url(self.addresses.client)},
-      {"initial-cluster", initial_cluster(self, all, options.nodes, roster)},
-      {"initial-cluster-state", self.joins ? "existing" : "new"},
-      {"initial-cluster-token", "faultline-" + options.run_id},
-      {"heartbeat-interval", options.heartbeat_interval / std::chrono::milliseconds(1)},
-      {"election-timeout", options.election_timeout / std::chrono::milliseconds(1)},
-      {"snapshot-count", options.snapshot_entries},
-      {"log-level", "info"}};
+                           std::span<const live::NodePlace> all, const Roster& roster, Releases& releases,
+                           Launch& launch) {
+  const UserSettings& own = launch.own;
+  // Of two settings with one name, the first holds.
+  Settings settings = identity_of(options, self, all, roster, own.has_client_tls);
+  settings.merge(launch.certificates.prepare(self, all));
+  settings.insert_range(own.kept);
+  const auto add = [&settings](const std::string& name, const Value& value) {
+    settings.try_emplace(name, setting_of(value));
+  };
+  add("heartbeat-interval", options.heartbeat_interval / std::chrono::milliseconds(1));
+  add("election-timeout", options.election_timeout / std::chrono::milliseconds(1));
+  if (own.file.empty()) add("snapshot-count", static_cast<std::int64_t>(options.snapshot_entries));
+  add("log-level", "info");
+  if (self.forces_new_cluster) add("force-new-cluster", true);
   live::NodeSpec spec{.environment = clean_environment()};
-  if (self.forces_new_cluster) settings["force-new-cluster"] = true;
-  if (needs_config_file(options)) {
-    settings["enable-grpc-gateway"] = true;
-    for (const auto& [name, value] : tuning_for(options, releases.of(self.version))) settings[name] = value;
-    const std::filesystem::path file = std::filesystem::absolute(self.log_file.parent_path() / "etcd.json");
-    std::ofstream(file) << settings.dump(2, ' ', false, nlohmann::json::error_handler_t::replace)
-                        << '\n';  // or etcd says that it is missing
-    spec.command.push_back("--config-file=" + file.string());
+  if (own.file.empty() && !samples_settings(options, own)) {
+    for (const auto& [name, setting] : settings) spec.command.push_back(fmt::format("--{}={}", name, setting.text));
     return spec;
   }
-  for (const auto& setting : settings.items()) {
-    const auto& value = setting.value();
-    spec.command.push_back(
-        fmt::format("--{}={}", setting.key(), value.is_string() ? value.get<std::string>() : value.dump()));
-  }
+  add("enable-grpc-gateway", true);  // Only as a flag is it on by default in every release.
+  for (const auto& [name, value] : tuning_for(options, own, releases.of(self.version)))
+    add(name, static_cast<std::int64_t>(value));
+  const std::filesystem::path file = std::filesystem::absolute(self.log_file.parent_path() / "etcd.json");
+  std::ofstream(file) << file_text(settings);  // or etcd says that it is missing
+  spec.command.push_back("--config-file=" + file.string());
   return spec;
 }
 

@@ -108,6 +108,11 @@ constexpr Field hashkv_response[] = {with_header, {2, "hash", uint64}, {3, "comp
 constexpr Field transfer_request[] = {{1, "targetID", uint64}};
 constexpr Field login_request[] = {{1, "name", text}, {2, "password", text}};
 constexpr Field login_response[] = {with_header, {2, "token", text}};
+constexpr std::string_view permission_types[] = {"READ", "WRITE", "READWRITE"};
+constexpr Field permission[] = {
+    {1, "permType", enumeration, {}, false, permission_types}, {2, "key", bytes}, {3, "range_end", bytes}};
+constexpr Field role_request[] = {{1, "name", text}, {2, "perm", message, of(permission)}};
+constexpr Field grant_role_request[] = {{1, "user", text}, {2, "role", text}};
 
 constexpr Method methods[] = {
     {"/v3/kv/range", "/etcdserverpb.KV/Range", of(range_request), of(range_response)},
@@ -131,6 +136,11 @@ constexpr Method methods[] = {
      of(header_only)},
     {"/v3/maintenance/downgrade", "/etcdserverpb.Maintenance/Downgrade", of(downgrade_request), of(header_only)},
     {"/v3/auth/authenticate", "/etcdserverpb.Auth/Authenticate", of(login_request), of(login_response)},
+    {"/v3/auth/user/add", "/etcdserverpb.Auth/UserAdd", of(login_request), of(header_only)},
+    {"/v3/auth/user/grant", "/etcdserverpb.Auth/UserGrantRole", of(grant_role_request), of(header_only)},
+    {"/v3/auth/role/add", "/etcdserverpb.Auth/RoleAdd", of(role_request), of(header_only)},
+    {"/v3/auth/role/grant", "/etcdserverpb.Auth/RoleGrantPermission", of(role_request), of(header_only)},
+    {"/v3/auth/enable", "/etcdserverpb.Auth/AuthEnable", {}, of(header_only)},
 };
 
 }  // namespace

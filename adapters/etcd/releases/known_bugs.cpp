@@ -25,6 +25,8 @@ constexpr std::string_view progress_race =
 constexpr std::string_view revision_loss =
     "a member that crashes during a compaction whose newest revisions are deletes";
 
+constexpr std::string_view paused_readers = "linearizable reads that a paused member retries across a change of leader";
+
 // The first row that matches is taken.
 constexpr BugRow known_bugs[] = {
     {"etcd issue #18667", "refused-write-applied",
@@ -58,6 +60,14 @@ constexpr BugRow known_bugs[] = {
      "failed to defragment", "3.4.35, 3.5.17", "a member whose disk is full or fails during a defragmentation"},
     {"etcd issue #20893", "", "still listed the learner", "3.5.25, 3.6.6",
      "a recovery with --force-new-cluster while the cluster has a learner"},
+    {"etcd issue #20418", "deposed-leader", "", "3.4.42, 3.5.28, 3.6.9", paused_readers,
+     &live::Symptom::is_confirmed_after_pause, Release{4, 20}},
+    {"etcd issue #20418", "follower", "", "3.4.42, 3.5.28, 3.6.9", paused_readers,
+     &live::Symptom::is_confirmed_after_pause, Release{4, 20}},
+    {"etcd issue #20271", "", "Page expected to be", "3.4.38, 3.5.23, 3.6.5",
+     "a member that is defragmented while it applies a snapshot", &live::Symptom::follows_defragmentation},
+    {"etcd issue #18055", "", "failed to open snapshot backend|panic: failed to find database snapshot file", "",
+     "a member that receives a second snapshot before it has applied the first", &live::Symptom::follows_fault},
     {progress_race, "progress-overtaken: skips events", "", "",
      "clients that request progress and then add a watch to the same stream; if they reconnect, they lose events"},
     {progress_race, "progress-overtaken: below the start", "", "",

@@ -20,6 +20,7 @@ struct Release {
   [[nodiscard]] bool is_known() const { return minor > 0; }
   // Returns "3.6".
   [[nodiscard]] std::string series() const { return "3." + std::to_string(minor); }
+  [[nodiscard]] std::string text() const { return series() + "." + std::to_string(patch); }
   friend auto operator<=>(const Release&, const Release&) = default;
 };
 
@@ -32,6 +33,7 @@ class Releases {
   // An empty name stands for a program on another machine, whose release is the first that a member reports.
   explicit Releases(std::vector<std::string> programs) : programs_(std::move(programs)) {}
 
+  [[nodiscard]] const std::vector<std::string>& programs() const { return programs_; }
   // Runs the program with --version, once.
   Release of(std::size_t version);
   std::vector<Release> all();

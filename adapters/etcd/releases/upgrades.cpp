@@ -145,7 +145,14 @@ live::Procedures version_procedures(const GatewayAt& at, const std::shared_ptr<R
   const auto can_reach = [releases, downgrades](std::size_t version) {
     return check_reachable(releases->all(), version, downgrades);
   };
-  return {.can_reach_version = can_reach, .prepare_version = VersionPreparation(at, releases, downgrades)};
+  const auto name_change = [releases](live::VersionChange change) -> std::optional<live::NamedChange> {
+    const Release from = releases->of(change.from), to = releases->of(change.to);
+    if (!from.is_known() || !to.is_known() || from == to) return std::nullopt;
+    return live::NamedChange{from.text(), to.text(), to < from};
+  };
+  return {.can_reach_version = can_reach,
+          .prepare_version = VersionPreparation(at, releases, downgrades),
+          .name_change = name_change};
 }
 
 live::MembershipControl::Step after_any_downgrade(live::MembershipControl::Step add, const GatewayAt& at,

@@ -17,7 +17,7 @@ Result<void> check_step(Release from, Release to, Downgrades downgrades);
 // The cluster begins with the first of the releases, and may pass through the others.
 Result<void> check_reachable(const std::vector<Release>& releases, std::size_t version, Downgrades downgrades);
 
-// Fills in `can_reach_version` and `prepare_version`.
+// Fills in those that concern versions.
 live::Procedures version_procedures(const GatewayAt& at, const std::shared_ptr<Releases>& releases,
                                     Downgrades downgrades);
 

@@ -83,11 +83,18 @@ live::NodeSpec node_spec(const live::TargetOptions& options, const live::NodePla
 }
 
 std::map<std::string, std::string> describe_target(const live::TargetOptions& options, const live::Daemons& daemons) {
-  return {{"raftd", fmt::format("in-tree, {}", fmt::join(daemons.programs, ", then "))},
-          {"reads", options.reads},
-          {"fsync", options.fsync},
-          {"heartbeat interval", faultline::to_text(options.heartbeat_interval)},
-          {"election timeout", faultline::to_text(options.election_timeout)}};
+  std::map<std::string, std::string> description{
+      {"raftd", fmt::format("in-tree, {}", fmt::join(daemons.programs, ", then "))},
+      {"reads", options.reads},
+      {"fsync", options.fsync},
+      {"heartbeat interval", faultline::to_text(options.heartbeat_interval)},
+      {"election timeout", faultline::to_text(options.election_timeout)}};
+  // The user's flags come last, and are listed by themselves.
+  for (const std::string& flag : options.server_flags) {
+    if (flag.starts_with("--heartbeat")) description.erase("heartbeat interval");
+    if (flag.starts_with("--election-timeout")) description.erase("election timeout");
+  }
+  return description;
 }
 
 }  // namespace

@@ -12,7 +12,7 @@ set_tests_properties(cli.killed_at_random_moments PROPERTIES TIMEOUT 300)
 add_test(NAME cli.unwilling_etcd
          COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/unwilling_etcd_test.py $<TARGET_FILE:faultline>)
 set_tests_properties(cli.unwilling_etcd PROPERTIES TIMEOUT 300)
-faultline_user_tests(cli etcd_members etcd_releases etcd_endpoints)
+faultline_user_tests(cli etcd_members etcd_releases etcd_endpoints etcd_settings etcd_nights)
 foreach(system etcd redis)
   add_test(NAME cli.secured_${system}
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/secured_${system}_test.py $<TARGET_FILE:faultline>)

@@ -3,14 +3,13 @@
 Settings uses scripts that only report a version. Installed uses the etcd in PATH.
 Pinned builds the members of tests/subjects/etcd, which needs Go.
 """
-import fcntl
 import itertools
 import json
 import re
-import subprocess
 import tomllib
 
-from as_a_user import FAULTLINE, ROOT, AsAUser, needs_root
+from as_a_user import ROOT, AsAUser, needs_root
+from pinned_etcd import WithPinnedEtcd
 
 TUNED = '--workload mvcc --mvcc catch-up-entries=10,snapshot-count=10,batch-limit=2,progress-interval=100ms,election-timeout=500ms'
 # No release is free of the race for prev_kv, and no setting avoids it.
@@ -80,18 +79,7 @@ class Installed(AsAUser):
         self.sh('grep "applying snapshot" runs/latest/nodes/*/daemon.log')
 
 
-class Pinned(AsAUser):
-    def member(self, version):
-        program = FAULTLINE.parents[1] / 'subjects' / f'etcd-{version}'
-        program.parent.mkdir(exist_ok=True)
-        with open(program.with_name('etcd.lock'), 'w', encoding='utf-8') as lock:
-            fcntl.flock(lock, fcntl.LOCK_EX)
-            built = subprocess.run([ROOT / 'tests/subjects/etcd/build', version, program], capture_output=True, text=True, check=False)
-        if built.returncode == 77:
-            self.skipTest(built.stderr)
-        self.assertEqual(built.returncode, 0, built.stderr)
-        return program
-
+class Pinned(WithPinnedEtcd):
     def sound_run(self, version, options, seconds, has_reached):
         """The result of a run without a new finding. A busy machine gets more time to reach the goal of the test."""
         for limit in seconds, 3 * seconds:

@@ -267,6 +267,7 @@ const ErrorRow error_rows[] = {
     {3, 400, "etcdserver: request is too large", EventType::fail},
     {5, 404, "etcdserver: requested lease not found", EventType::fail},
     {8, 429, "etcdserver: too many requests", EventType::fail},
+    {2, 500, "etcdserver: too many requests", EventType::fail},
     {9, 412, "etcdserver: lease already exists", EventType::fail},
     {9, 400, "etcdserver: not leader", EventType::fail},
     {9, 412, "etcdserver: bad leader transferee", EventType::fail},

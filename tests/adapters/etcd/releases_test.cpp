@@ -32,6 +32,26 @@ TEST(EtcdKnownBugs, MatchOnlyReleasesThatLackTheFix) {
     EXPECT_EQ(match_known_bug(missed, versions).name, "");
 }
 
+TEST(EtcdKnownBugs, AStaleReadMatchesOnlyIfItAskedAMajorityAfterAPause) {
+  const live::Symptom paused{.cause = "deposed-leader", .is_confirmed_after_pause = true};
+  EXPECT_EQ(match_known_bug(paused, "3.4.23").name, "etcd issue #20418");
+  for (const char* versions : {"3.4.19", "3.4.42", "3.6.9", "3.7.0"})
+    EXPECT_EQ(match_known_bug(paused, versions).name, "");
+  EXPECT_EQ(match_known_bug({.cause = paused.cause, .follows_stall = true, .follows_fault = true}, "3.4.23").name, "");
+}
+
+TEST(EtcdKnownBugs, PanicsAroundASnapshotMatchOnlyAfterTheirTriggers) {
+  live::Symptom page{.cause = "panic", .sentence = "assertion failed: Page expected to be: 5", .follows_fault = true};
+  EXPECT_EQ(match_known_bug(page, "3.4.23").name, "");
+  page.follows_defragmentation = true;
+  EXPECT_EQ(match_known_bug(page, "3.4.23").name, "etcd issue #20271");
+  EXPECT_EQ(match_known_bug(page, "3.6.5").name, "");
+  live::Symptom gone{.cause = "panic", .sentence = "failed to open snapshot backend"};
+  EXPECT_EQ(match_known_bug(gone, "3.7.5").name, "");
+  gone.follows_fault = true;
+  EXPECT_EQ(match_known_bug(gone, "3.7.5").name, "etcd issue #18055");
+}
+
 TEST(EtcdKnownBugs, AGapInTheLogMatchesTheSnapshotRaceOnlyFromTheReleaseThatHasIt) {
   const std::string lines[] = {
       "wal: slice bounds out of range, snapshot[Index: 51, Term: 2], current entry[Index: 752"};

@@ -62,7 +62,9 @@ struct Gateway : http::Server {
   [[nodiscard]] bool allows_grpc() const { return protocol && protocol->allows_grpc(); }
 
   std::shared_ptr<Login> login;              // null: no user
+  std::shared_ptr<Login> administrator;      // for what only root may ask; null: `login` asks that too
   std::shared_ptr<ProtocolChoice> protocol;  // null: JSON
+  std::string key_prefix = "faultline/";     // of the keys that the user may touch
 };
 
 }  // namespace faultline::etcd

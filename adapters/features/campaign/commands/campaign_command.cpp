@@ -21,6 +21,7 @@
 #include "adapters/features/campaign/pages.hpp"
 #include "adapters/features/guest/kernel.hpp"
 #include "adapters/options/secret_options.hpp"
+#include "adapters/options/server_flags.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
 #include "preparation.hpp"
@@ -36,12 +37,18 @@ using campaign::Matrix;
 using campaign::RunSpec;
 
 void locate_descriptions(const std::string& campaign_file, campaign::Options& options) {
+  const auto beside_campaign = [&campaign_file](const std::string& file) { return beside(campaign_file, file); };
+  // A bare name is looked up in PATH. Released campaigns may have a path that starts at the working directory.
+  const auto program_at = [&](const std::string& name) {
+    return name.contains('/') && ::access(name.c_str(), X_OK) != 0 ? beside_campaign(name) : name;
+  };
   for (auto& [name, text] : options) {
-    if (name == "system" || name == "compose" || (name == "actions-file" && text.ends_with(".toml")))
-      text = beside(campaign_file, text);
-    // A bare name is looked up in PATH. Released campaigns may have a path that starts at the working directory.
-    if (name == "binary" && text.find('/') != std::string::npos && ::access(text.c_str(), X_OK) != 0)
-      text = beside(campaign_file, text);
+    if (name == "system" || name == "compose" || name == "etcd.config-file" ||
+        (name == "actions-file" && text.ends_with(".toml")))
+      text = beside_campaign(text);
+    if (name == "server-flags" && text.contains("config-file")) text = with_config_file_at(text, beside_campaign);
+    if (name == "binary") text = program_at(text);
+    if (name == "upgrade-to") text = join({std::from_range, split(text, ',') | std::views::transform(program_at)}, ",");
   }
 }
 

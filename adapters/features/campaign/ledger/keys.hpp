@@ -64,6 +64,7 @@ inline constexpr ReferenceRow campaign_keys[] = {
     {"[[finding]]", "status", "Whether it is documented or a bug"},
     {"[[finding]]", "source", "Where that is stated"},
     {"[[finding]]", "control", "The keys that differ in the runs that must pass"},
+    {"[[known]]", "bugs-of", "`\"etcd\"`, as the only key: the table stands for the known bugs of etcd"},
     {"[[known]]", "target", "The target's name"},
     {"[[known]]", "cause", "The whole cause of a finding, as its report gives it, or a list"},
     {"[[known]]", "class", "One finding class, or a list. Without `cause`, it accepts every cause of that class"},

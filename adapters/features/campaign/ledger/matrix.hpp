@@ -88,6 +88,8 @@ struct Cell {
   std::string workload, nemesis;        // nemesis with further lists behind it: "kill nodes=5"
   std::size_t control_of = none;        // a canary
   std::set<std::string> settings = {};  // from those lists: "nodes=5"
+
+  [[nodiscard]] bool is_compared() const { return canary == none && control_of == none; }
 };
 
 // A hunt or a suite, which plans its own runs. Its matrix has those that are done.
@@ -111,6 +113,14 @@ struct Matrix {
   Build build = {};        // The command line adds it.
   Baseline baseline = {};  // from the earlier nights, or from --baseline
 
+  // Those that have runs other than canaries and their controls.
+  [[nodiscard]] std::set<std::size_t> compared_targets() const {
+    std::set<std::size_t> compared;
+    for (const Cell& cell : cells) {
+      if (cell.is_compared()) compared.insert(cell.target);
+    }
+    return compared;
+  }
   [[nodiscard]] bool simulated(const RunSpec& run) const { return targets[run.target].simulated; }
 };
 

@@ -560,6 +560,13 @@ class Reader {
         problem(item.place, "tests: " + test.error().message + "; name whole tests, as `faultline suite --list` does");
       known.tests.push_back(std::move(item.text));
     }
+    if (const toml::node* list = table.find("bugs-of")) {
+      etcd_list_ = place_of(list->source());
+      if (keys.size() > 1 || list->value_or(std::string()) != "etcd")
+        table.complain("bugs-of",
+                       R"(known: bugs-of = "etcd" is the only list, and needs a [[known]] table of its own)");
+      return;
+    }
     const bool names_a_finding = !known.causes.empty() || !known.classes.empty();
     for (const std::string_view needed : {"target", "cause", "until", "why"}) {
       const bool is_given = needed == "cause" ? names_a_finding : keys.contains(needed);
@@ -584,6 +591,8 @@ MatrixFile read_into(MatrixFile file, std::string_view path, std::string_view by
     table = parse_toml(bytes, path);
   } catch (const toml::parse_error& error) {
     file.problems.push_back({place_of(error.source()), without_escapes(error.description())});
+    if (error.description().contains("'known'"))
+      file.problems.back().text += R"(; write known = "etcd" as one more [[known]] table, with bugs-of = "etcd")";
     return file;
   }
   TomlProblems problems;

@@ -106,6 +106,8 @@ void list_details(auto& io, Record& record) {
   io.if_set("story", record.story);
   io.if_set("first_failing", record.first_failing);
   io.if_set("version", record.version);
+  io.if_set("timings", record.timings);
+  io.if_set("settings", record.settings);
 }
 
 // The evidence stays in the run's directory.
@@ -204,6 +206,14 @@ void read_live(Record& record, const Value& object, bool is_of_hunt) {
       record.findings.push_back(std::move(symptom));
   }
   file_symptoms(record.findings);
+}
+
+void read_for_comparison(Record& record, const Value& object) {
+  read_field(record.timings, object.get("timings"));
+  const std::string prefix = as_string(object.get("target")) + ".";
+  for (const auto& [name, value] : entries_in(object.get("versions"))) {
+    if (as_string(name).starts_with(prefix)) record.settings[as_string(name)] = as_string(value);
+  }
 }
 
 // The packages that were asked for, until the run says which of them did something.
@@ -313,6 +323,7 @@ Record record_of_verdict(const Matrix& matrix, const RunSpec& run, int exit_code
     return record;
   }
   matrix.simulated(run) ? read_simulated(record, object) : read_live(record, object, matrix.hunt.has_value());
+  if (matrix.compared_targets().size() > 1) read_for_comparison(record, object);
   if (record.outcome == Outcome::invalid && record.findings.empty())
     record.findings.push_back({.detector = "not-linearizable", .sentence = record.sentence});
   if (record.outcome != Outcome::invalid) record.findings.clear();

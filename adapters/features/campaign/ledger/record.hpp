@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "matrix.hpp"
+#include "reports/run/timings.hpp"
 
 namespace faultline::campaign {
 
@@ -86,6 +87,10 @@ struct Record {
   std::vector<std::string> excused_causes = {};  // of failures of nodes that are no findings
   Regression regression = {};
   std::map<std::string, std::uint64_t> raft_situations = {};  // see MessageSummary
+  // Only in a campaign with several targets.
+  reports::Timings timings = {};
+  Options settings = {};  // of the server, as the run has recorded them: "etcd.election-timeout"
+
   bool is_partial = false;      // It has a finding, and was broken off; its sentences store that.
   bool is_unchecked = false;    // It broke, and left a history that no check has finished.
   bool has_shrunk_run = false;  // Its directory has `shrunk`, the run with the fewest faults.

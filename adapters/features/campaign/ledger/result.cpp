@@ -163,6 +163,30 @@ double seconds_of_all(const std::vector<Record>& runs) {
   return static_cast<double>(end - std::min(begin, end)) / 1000;
 }
 
+std::vector<ComparedTarget> compared_targets(const Matrix& plan, const std::vector<Record>& runs) {
+  std::map<std::size_t, ComparedTarget> by_index;
+  for (const std::size_t index : plan.compared_targets())
+    by_index[index] = {.name = plan.targets[index].name, .settings = plan.targets[index].options};
+  if (by_index.size() < 2) return {};
+  for (const Record& record : runs) {
+    const Cell& cell = plan.cells[plan.runs[record.index].cell];
+    if (!cell.is_compared()) continue;
+    ComparedTarget& target = by_index.at(cell.target);
+    ++target.runs;
+    if (record.outcome == Outcome::unknown || record.outcome == Outcome::broken) ++target.without_verdict;
+    target.cells.emplace(cell.workload, cell.nemesis);
+    target.timings.add(record.timings);
+    // A setting that its matrix varies has several values.
+    for (const auto& [name, value] : record.settings) {
+      std::string& known = target.settings[name];
+      if (!(" or " + known + " or ").contains(" or " + value + " or ")) known += (known.empty() ? "" : " or ") + value;
+    }
+  }
+  // The column of the versions says that.
+  for (ComparedTarget& target : std::views::values(by_index)) target.settings.erase("target");
+  return {std::from_range, std::views::values(by_index)};
+}
+
 CampaignResult count_runs(const Matrix& plan, std::vector<std::vector<Record>> runs, const Shard& shard,
                           const std::string& today) {
   CampaignResult result{.report = report_without_runs(plan, shard)};
@@ -194,6 +218,7 @@ CampaignResult count_runs(const Matrix& plan, std::vector<std::vector<Record>> r
     if (!tally.was_matched(known))
       report.known_unseen.push_back({known.scope.target, known.scope.workload, known.names(), known.until, known.why});
   }
+  report.targets = compared_targets(plan, result.runs);
   report.seconds = seconds_of_all(result.runs);
   return result;
 }

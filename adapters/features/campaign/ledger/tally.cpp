@@ -215,6 +215,11 @@ FindingTally::Entry FindingTally::first_entry(const Record& record, const Sighti
   CampaignFinding shown{
       .id = sighting.id, .target = scope.target, .workload = scope.workload, .example = finding, .shape = "not shrunk"};
   shown.is_regression = sighting.is_regression;
+  const Options& options = matrix_.runs[record.index].options;
+  if (const auto reads = options.find("reads");
+      reads != options.end() && std::ranges::contains(causes_of_unconfirmed_reads, finding.cause)) {
+    if (reads->second == "serializable" || reads->second == "local") shown.unconfirmed_reads = reads->second;
+  }
   if (const KnownFinding* table = sighting.known.table) {
     shown.state = sighting.known.is_accepted ? FindingState::known : FindingState::overdue;
     shown.why = table->why;

@@ -25,9 +25,6 @@ namespace {
 
 using members::MemberEndpoint;
 
-// The lock has a lease, so that of a killed run goes by itself.
-constexpr const char* lock_folder = "faultline/striking/";
-
 class EndpointsTarget final : public live::RunningTarget {
  public:
   EndpointsTarget(live::EndpointsOptions options, std::unique_ptr<EtcdMembers> source,
@@ -174,7 +171,7 @@ class EndpointsTarget final : public live::RunningTarget {
   }
 
   Result<live::KeyPlan> plan_keys() override {
-    return live::KeyPlan{.prefix = once_prefix_, .most_kept = 5000, .lock = std::string(lock_folder) + "lock"};
+    return live::KeyPlan{.prefix = once_prefix_, .most_kept = 5000, .lock = lock_folder_ + "lock"};
   }
 
   std::unique_ptr<live::KeyClient> open_keys(const NodeName& node) override {
@@ -268,7 +265,7 @@ class EndpointsTarget final : public live::RunningTarget {
   std::string keys_of_other_runs() {
     constexpr std::size_t most_named = 2;
     const Gateway gateway = endpoint_of(nodes().front()).gateway;
-    const auto found = ask_folders(gateway, "faultline/", probe_limit);
+    const auto found = ask_folders(gateway, options_.folder_of_runs(), probe_limit);
     if (!found) return {};
     std::vector<std::string> names;
     for (const auto& [folder, revision] : found.value()) {
@@ -279,9 +276,10 @@ class EndpointsTarget final : public live::RunningTarget {
     names.resize(names.size() - more);
     if (more > 0) names.push_back(fmt::format("{} more", more));
     return fmt::format(
-        "left under {}, or still in use; `faultline doctor --heal --endpoints {}` removes "
+        "left under {}, or still in use; `faultline doctor --heal --endpoints {}{}` removes "
         "those that are left",
-        join(names, " and "), members::url_text(named_.front().url));
+        join(names, " and "), members::url_text(named_.front().url),
+        options_.prefix.empty() ? "" : " --prefix " + shell_word(options_.prefix));
   }
 
   [[nodiscard]] members::ComparedMembers compare(const members::MemberView& cluster, const std::string& moment,
@@ -373,7 +371,7 @@ class EndpointsTarget final : public live::RunningTarget {
   Result<std::map<std::string, std::int64_t>> folders(const std::string& prefix) override {
     const auto gateway = any_gateway();
     auto found = gateway ? ask_folders(gateway.value(), prefix, options_.ready_limit) : gateway.error();
-    if (found) found.value().erase(lock_folder);
+    if (found) found.value().erase(lock_folder_);
     return found;
   }
 
@@ -392,6 +390,8 @@ class EndpointsTarget final : public live::RunningTarget {
   const std::unique_ptr<EtcdMembers> source_;
   const std::vector<MemberEndpoint> named_;
   const std::string once_prefix_ = folder_ + "once/";
+  // The lock has a lease, so that of a killed run goes by itself.
+  const std::string lock_folder_ = options_.folder_of_runs() + "striking/";
   std::string other_keys_;
   bool is_up_ = false;
   live::RunMark mark_{folder_, mark_requests(folder_, [this] { return gateways_with_own_keys(); }, gate_)};

@@ -70,6 +70,7 @@ Result<EtcdMembers::Server> EtcdMembers::open(const http::Url& url) {
   }
   Gateway gateway = url.given;
   gateway.login = login_;
+  gateway.key_prefix = options_.folder_of_runs();
   gateway.protocol = std::make_shared<ProtocolChoice>(options_.protocol, options_.objects);
   if (url.is_secure) gateway.tls = tls_;
   return servers_.try_emplace(members::url_text(url), Server{gateway}).first->second;

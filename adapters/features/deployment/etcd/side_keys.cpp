@@ -112,7 +112,7 @@ class EtcdKeyClient final : public live::KeyClient, public live::LeasedKeys {
     loop_.run();
     connection_->note_outcome(exchange);
     if (exchange.end != Exchange::End::replied) return Error::environment(exchange.error);
-    if (denies_permission(exchange.reply)) return refusal(exchange.reply).value();
+    if (denies_permission(exchange.reply)) return refusal(exchange.reply, prefix_).value();
     return std::move(exchange.reply);
   }
 

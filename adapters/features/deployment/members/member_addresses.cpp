@@ -130,7 +130,9 @@ MemberView::Absence MemberView::absence_of(const ListedMember& member) const {
     if (endpoint.member.empty() && !endpoint.answers)
       return {"an endpoint that may be its own does not answer: " + endpoint.silence, endpoint.remedy.empty()};
   }
-  if (!member.addresses.empty()) return {"no endpoint leads to it; name it, or add --cluster"};
+  if (!member.addresses.empty())
+    return {follows_members_ ? "its listed address does not lead to it; name it in --endpoints"
+                             : "no endpoint leads to it; name it, or add --cluster"};
   return {"no endpoint leads to it, and the list has no address for it; name it in --endpoints"};
 }
 

@@ -74,7 +74,8 @@ live::ClusterState MemberView::state() const {
   live::ClusterState state{.id = std::hash<std::string>()(newest_.cluster),
                            .obstacles = obstacles(),
                            .is_split = split_.has_value(),
-                           .lacks = lacks()};
+                           .lacks = lacks(),
+                           .follows_members = follows_members_};
   for (const MemberEndpoint& one : member_endpoints()) {
     const ListedMember* member = has_ids_ ? listed(one.member) : nullptr;
     if (member == nullptr && has_ids_ && !newest_.members.empty()) continue;

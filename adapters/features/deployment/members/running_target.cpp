@@ -10,12 +10,6 @@
 
 namespace faultline::live {
 
-namespace {
-
-constexpr std::string_view all_runs = "faultline/";
-
-}  // namespace
-
 SystemEvent split_event(const std::array<NodeName, 2>& nodes, const std::array<std::string, 2>& ids) {
   return {.kind = SystemEvent::Kind::diverged,
           .nodes = {nodes[0], nodes[1]},
@@ -27,7 +21,8 @@ SystemEvent split_event(const std::array<NodeName, 2>& nodes, const std::array<s
 
 RunningTarget::RunningTarget(EndpointsOptions options)
     : options_(std::move(options)),
-      folder_(fmt::format("{}{}/", all_runs, options_.run_id.empty() ? fresh_run_id() : options_.run_id)) {}
+      folder_(fmt::format("{}{}/", options_.folder_of_runs(),
+                          options_.run_id.empty() ? fresh_run_id() : options_.run_id)) {}
 
 Result<void> RunningTarget::supports(const Fault& fault) const {
   return Error::environment(
@@ -55,7 +50,7 @@ Result<bool> RunningTarget::is_member_at(const RunningMember& member, const Endp
 }
 
 Result<LeftKeys> RunningTarget::remove_left_keys(Duration pause) {
-  const std::string prefix(all_runs);
+  const std::string prefix = options_.folder_of_runs();
   const auto before = folders(prefix);
   if (!before) return before.error();
   LeftKeys left;

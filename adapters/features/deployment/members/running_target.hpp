@@ -94,6 +94,7 @@ struct ClusterState {
   bool is_split = false;               // the endpoints lead to two clusters
   std::size_t most_voters = SIZE_MAX;  // as the list has it, if that cannot be matched with the endpoints
   ClusterLacks lacks = {};
+  bool follows_members = false;  // --cluster
 
   [[nodiscard]] bool is_listed() const { return !members.empty() && lacks.members.empty(); }
   // The quorum is a majority of these, whether they have started or not.

@@ -87,6 +87,10 @@ Result<Access> resolve_access(const Request& asked, const live::TargetFacts& fac
     std::error_code ignored;
     options.value().push_back(asked.password_file.with(std::filesystem::absolute(asked.password_file(), ignored)));
   }
+  const bool takes_prefix = facts.name == etcd::row.facts.name;
+  if (takes_prefix) options.value().push_back(asked.prefix);
+  std::string prefix = takes_prefix ? asked.prefix() : "";
+  if (!prefix.empty() && !prefix.ends_with('/')) prefix += '/';
   const std::string of_tool = tool_variable(facts, "USER");
   options.value().push_back(first_of(asked.user, of_tool.empty() ? asked.user : asked.user.with(name_of(of_tool))));
   const Request named = asked.including(options.value());
@@ -108,7 +112,8 @@ Result<Access> resolve_access(const Request& asked, const live::TargetFacts& fac
                  .certificates = {.cacert = named.cacert(), .cert = named.cert(), .key = named.key()},
                  .user = user,
                  .password = password.value(),
-                 .read_password = read_password},
+                 .read_password = read_password,
+                 .prefix = prefix},
                 options.value()};
 }
 

@@ -17,13 +17,14 @@ namespace {
 // Daemons that faultline starts by itself have neither certificates nor users. The variables alone mean nothing here:
 // they may be those of another cluster.
 Result<Access> access_to_daemons(const Request& asked, const TestedSystem& system, live::remote::Inventory inventory) {
-  if (system.description || !(asked.cacert.is_given() || asked.cert.is_given() || asked.user.is_given()))
+  if (system.description ||
+      !(asked.cacert.is_given() || asked.cert.is_given() || asked.user.is_given() || asked.prefix.is_given()))
     return Access();
   const live::TargetRow& row = reached_as(*system.row);
   auto access = resolve_access(asked, row.facts);
   if (!access) return access;
   if (inventory.targets[system.name].start.empty())
-    return Error::bad_input("certificates and users apply only to a daemon that your own command starts",
+    return Error::bad_input("certificates, users and prefixes apply only to a daemon that your own command starts",
                             "add `start` to the inventory, or remove them");
   live::EndpointsOptions trial = access.value().endpoints;
   trial.urls = {"node:1"};

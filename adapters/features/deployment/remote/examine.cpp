@@ -39,9 +39,11 @@ class Examination {
     wish("clocks", entry_.settable_clock ? "--nemesis clock, by setting the machine's clock" : "--nemesis clock",
          lacking("clock_error"));
     wish("packets", "--nemesis packet, clog; triggers on frames", lacking("queue_error"));
+    const bool is_found_later = target_of(options_).is_found_after_start();
     wish("disks", "--nemesis power, crash, disk: lost, torn, failing and slow writes; triggers on file system calls",
-         lacking("disk_error"));
-    if (!node_.hello.value("performs", true))
+         is_found_later ? "the daemon is found by pid-file or pattern; let `start` stay in the foreground instead"
+                        : lacking("disk_error"));
+    if (!node_.hello.value("performs", true) && !is_found_later)
       report.abilities.back().remedy = "the order of calls is exact only from Linux 5.19 on";
     wish("pressure", "--nemesis pressure", lacking("pressure_error"));
     need("daemon", "--target " + options_.target, daemon);

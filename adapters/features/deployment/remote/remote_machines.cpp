@@ -161,7 +161,7 @@ class RemoteMachines final : public Machines {
 
   // What supervises a daemon is in place before its first instruction.
   Result<void> disks_can_be_supervised() const {
-    if (!target_.pid_file.empty() || !target_.pattern.empty()) {
+    if (target_.is_found_after_start()) {
       return Error::bad_input("the disk of a daemon that is found by pid-file or pattern cannot be made to fail",
                               "let `start` stay in the foreground, as the daemon itself");
     }

@@ -36,8 +36,8 @@ std::string doubt_about_spare_voter(const live::ClusterState& cluster) {
     if (member.votes() && member.contact == live::MemberState::Contact::no_endpoint) unreached.push_back(member.name);
   }
   if (!unreached.empty())
-    return fmt::format("no endpoint leads to {}, which may be down; name all members, or add --cluster",
-                       join(unreached, " or "));
+    return fmt::format("no endpoint leads to {}, which may be down; name all members{}", join(unreached, " or "),
+                       cluster.follows_members ? " in --endpoints" : ", or add --cluster");
   return cluster.lacks.voters;
 }
 

@@ -102,7 +102,8 @@ std::string campaign_text(const Night& night, const std::string& etcd_template) 
   std::string text =
       "# A nightly hunt of etcd. It fails only for a finding that matches no known bug of that release.\n" +
       TemplateText(etcd_template).text();
-  if (!night.binary.empty()) text += "targets.etcd.binary = " + from_campaign(night.binary) + "\n";
+  if (!night.binary.empty())
+    text.insert(text.find("\n[[known]]"), "targets.etcd.binary = " + from_campaign(night.binary) + "\n");
   return text;
 }
 

@@ -86,7 +86,7 @@ class Handler<action::Restart> final : public RoundHandler {
   }
 };
 
-// {"upgraded":{"n1":"/usr/bin/etcd"}}: what runs there now.
+// {"upgraded":{"n1":"/usr/bin/etcd"},"change":{"from":"3.6.18","to":"3.7.5","downgrade":false}}: what runs there now.
 template <>
 class Handler<action::Upgrade> final : public RoundHandler {
  public:
@@ -117,11 +117,12 @@ class Handler<action::Upgrade> final : public RoundHandler {
         skip(at, "already runs this version");
         continue;
       }
+      note_change(at);
       const auto restarted = take_turn(at, cluster_.version);
       if (!restarted) return restarted.error();
       if (restarted.value()) done[name(at)] = cluster_.machines->program_of(*node(at).daemon);
     }
-    return applied(!done.empty(), {{"upgraded", to_value(done)}});
+    return applied(!done.empty(), {{"upgraded", to_value(done)}, {"change", change_}});
   }
 
   Result<Value> heal() override {
@@ -131,15 +132,28 @@ class Handler<action::Upgrade> final : public RoundHandler {
     for (std::size_t at = 0; at < cluster_.nodes.size(); ++at) {
       if (node(at).standing != Standing::member && !cluster_.places[at].is_learner) continue;
       if (cluster_.places[at].version == cluster_.version || node(at).state() != State::running) continue;
+      note_change(at);
       if (auto back = restart(at, cluster_.version); !back) return back.error();
       done[name(at)] = cluster_.machines->program_of(*node(at).daemon);
     }
     value.value()["upgraded"] = to_value(done);
+    if (!done.empty()) value.value()["change"] = change_;
     return to_value(value.value());
   }
 
  private:
+  // REQUIRES: the node still has its old version.
+  void note_change(std::size_t at) {
+    const VersionChange change{cluster_.places[at].version, cluster_.version};
+    const auto& name_change = cluster_.options.procedures.name_change;
+    const NamedChange by_numbers{fmt::format("version {}", change.from + 1), fmt::format("version {}", change.to + 1),
+                                 change.to < change.from};
+    const NamedChange named = name_change ? name_change(change).value_or(by_numbers) : by_numbers;
+    change_ = Value::map({{"from", named.from}, {"to", named.to}, {"downgrade", named.is_downgrade}});
+  }
+
   std::uint64_t to_;
+  Value change_;
 };
 
 }  // namespace faultline::live

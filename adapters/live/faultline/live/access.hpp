@@ -18,7 +18,7 @@ struct EndpointsOptions {
   std::vector<std::string> urls;
   Certificates certificates;   // for https
   std::string user, password;  // empty: nobody's
-  std::string run_id;          // the run's keys start with faultline/<run id>/; empty: a fresh one
+  std::string run_id;          // the run's keys start with <prefix>faultline/<run id>/; empty: a fresh one
   std::string reads = "linearizable";
   Objects objects = Objects::values;
   Duration operation_timeout = std::chrono::seconds(5);
@@ -29,6 +29,10 @@ struct EndpointsOptions {
   bool is_repair = false;        // --repair: the command may be about to free space
   // Returns the password that --password-file holds now, or "" if it has none. Null without such a file. Any thread.
   std::function<std::string()> read_password = {};
+  std::string prefix = {};
+
+  // The user's prefix may hold many keys, which no run should list.
+  [[nodiscard]] std::string folder_of_runs() const { return prefix + "faultline/"; }
 };
 
 }  // namespace faultline::live

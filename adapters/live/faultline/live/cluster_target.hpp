@@ -38,10 +38,9 @@ struct TargetOptions {
   std::uint64_t snapshot_entries = 1000;  // small enough that a short run takes snapshots too
   Duration operation_timeout = std::chrono::seconds(5);
   Duration ready_limit = std::chrono::seconds(60);
-  EndpointsOptions
-      access;  // its certificates, user and password, for daemons that the user's commands start. REQUIRES: they can be used
-  std::optional<MvccSettings> mvcc = {};                // server settings, for that workload
-  std::vector<std::string> server_flags = {};           // the user's own, after all others
+  EndpointsOptions access;                     // its user, password and certificates. REQUIRES: they can be used
+  std::optional<MvccSettings> mvcc = {};       // server settings, for that workload
+  std::vector<std::string> server_flags = {};  // the user's own, after all others
   std::optional<std::uint64_t> catch_up_entries = {};   // that the log keeps after a snapshot
   std::map<std::string, std::string> environment = {};  // see LocalClusterOptions
   OnReached on_reached = {};
@@ -104,6 +103,12 @@ struct SystemControl {
   std::function<std::unique_ptr<Client>(boost::asio::any_io_executor, const NodeName&, const ClientRoute&)> client;
   // REQUIRED. For Target::describe(), which adds the network.
   std::function<std::map<std::string, std::string>(const TargetOptions& options, const Daemons& daemons)> describe;
+  // Before anything starts: whether its programs take the options. Returns a sentence about any that they ignore.
+  std::function<Result<std::string>()> check;
+  // Once, when all nodes are ready, through one of them.
+  std::function<Result<void>(const Endpoint& node, Duration limit)> prepare;
+  // See Target::lost().
+  std::function<std::optional<Error>()> lost;
   // Those of this run, through that node, where data outlives it.
   std::function<Result<void>(const Endpoint& node)> remove_keys;
   decltype(ServiceProbe::members) members;

@@ -5,7 +5,9 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <span>
+#include <string>
 
 #include <faultline/result.hpp>
 #include <faultline/time.hpp>
@@ -19,6 +21,11 @@ struct VersionChange {
   std::size_t from = 0, to = 0;
 };
 
+struct NamedChange {
+  std::string from, to;  // "3.6.18"
+  bool is_downgrade = false;
+};
+
 struct Procedures {
   using Step = std::function<Result<void>(const NodePlace& node, Duration limit)>;
 
@@ -27,6 +34,8 @@ struct Procedures {
   // Returns true once the daemons may be replaced, and false while the system is getting there. Bad input is final.
   std::function<Result<bool>(VersionChange change, std::span<const NodePlace> members, Duration limit)>
       prepare_version = {};
+  // Returns nothing if the releases are not known. The versions are then told by their numbers.
+  std::function<std::optional<NamedChange>(VersionChange change)> name_change = {};
 
   // The readiness probe of a learner. The action `learner` requires it.
   Step learner_ready = {};

@@ -59,6 +59,8 @@ struct Symptom {
   // What had happened before it. A fault that the user has marked may have been anything but a power loss.
   bool has_lost_power = false;  // one of its own nodes
   bool follows_restart = false, follows_stall = false, follows_fault = false;
+  bool follows_defragmentation = false;
+  bool is_confirmed_after_pause = false;  // A node was paused, and the run's reads ask a majority.
 };
 
 struct MatchedBug {

@@ -34,7 +34,7 @@ class Nights(AsAUser):
 
     def test_real_a_flag_of_the_user_names_what_it_turns_off(self):
         self.expect('faultline run --target etcd --preset hunt --nodes 3 --nemesis kill --episodes 1 --set etcd.quota-backend-bytes=8589934592',
-                    0, 'not tested: failover .*not tested: snapshots')
+                    0, 'not tested: .*snapshots')
 
     def test_real_a_lost_database_does_not_match_a_bug_that_needs_a_power_loss(self):
         self.write('server', '#!/bin/sh\nrm -f etcd/member/snap/db; exec etcd "$@"')

@@ -101,6 +101,28 @@ class Password(SecuredEtcd):
     def test_real_a_changed_password_file_is_read_again_and_both_passwords_are_masked(self) -> None:
         self.expect_rotation(f'cp password old; cp next password; cat old next; ETCDCTL_USER=root:root-word roll 2; {self.CHANGE}')
 
+    def test_real_a_token_from_after_the_backup_is_renewed_and_the_lost_writes_are_the_finding(self) -> None:
+        self.write('restore', '''all() { for n in 1 2 3; do members $1 $n; done; }
+            export ETCDCTL_USER=root:root-word
+            all stop; mkdir backup; cp -a m?.etcd backup; up 1 2 3; all ready
+            for n in $(seq 30); do members ctl 1 put other $n; done
+            members ctl 1 user passwd ci --interactive=false <password
+            before=$(members ctl 1 get --prefix faultline/ | cksum)
+            while [ "$(members ctl 1 get --prefix faultline/ | cksum)" = "$before" ]; do sleep 0.1; done
+            all stop; rm -r m?.etcd; mv backup/* .; up 1 2 3''')
+        self.expect(f'{self.AS_USER} --allow-quorum-loss --operation-timeout 1s --yes -- sh -e restore',
+                    1, 'Writes were lost')
+
+    def test_real_a_prefix_puts_the_keys_and_the_lock_where_the_user_has_rights(self) -> None:
+        for words in ('role add team', 'role grant-permission team --prefix=true readwrite /team/', 'user add app:word', 'user grant-role app team'):
+            self.sh(f'members ctl 1 --user root:root-word {words}')
+        run = f'{RUN} --user app:word --allow-no-effect --yes'
+        self.expect(f'{run} -- true', 3, 'may not read and write keys under faultline/.*--prefix')
+        self.sh(f'{run} --prefix /team/ -- sh -c "members ctl 1 --user root:root-word get --prefix / --keys-only > keys"')
+        self.assertIn('/team/faultline/striking/lock', self.read('keys').split())
+        self.assertEqual(self.sh('members ctl 1 --user root:root-word get --from-key "" --keys-only'), '')
+        self.sh('faultline doctor --heal --endpoints https://m1:2379 --user app:word --prefix /team/')
+
     def test_real_the_password_file_may_change_after_the_cluster(self) -> None:
         self.expect_rotation(f'{self.CHANGE}; until grep -rq --include history.jsonl "password is wrong" runs; do sleep 0.1; done; mv next password')
 

@@ -168,6 +168,9 @@ class Neighbours(OnHosts):
     def test_doctor_tries_what_it_calls_ok(self):
         doctor = 'faultline doctor --inventory nodes.toml'
         self.expect(doctor, 0, 'start etcd .* ok n3 clients')
+        self.inventory(SERVICE)
+        self.sh(doctor, None)
+        self.assertRegex(' '.join(self.said.split()), 'degraded n1 disks .*found by pid-file')
         self.on(1, 'nft add rule inet theirs input tcp dport 2380 drop; mkdir small; mount -t tmpfs -o size=1m t small')
         self.on(2, 'nft add rule inet theirs input tcp dport 2379 drop')
         self.inventory('binary = "/opt/etcd"\ndata-directory = "small"')

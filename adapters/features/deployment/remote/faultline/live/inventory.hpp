@@ -36,6 +36,9 @@ struct InventoryTarget {
   std::string binary, upload, setup, teardown, start, stop, kill, pid_file, pattern, data_directory;
   std::vector<std::string> log_files;
   bool takes_over = false;
+
+  // Its daemon is not the process that `start` began.
+  [[nodiscard]] bool is_found_after_start() const { return !pid_file.empty() || !pattern.empty(); }
 };
 
 struct Inventory {
