@@ -134,13 +134,23 @@ Value initial_value_of(const M& model) {
   }
 }
 
+// A user's `cas` may also name a key.
+bool takes_pairs(const History& history, FunctionId f) {
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    if (history.operation_function(o) != f) continue;
+    const Value input = history.copy_of_value(history.invoked(o));
+    if (!input.is_null() && !input.is_pair()) return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 FunctionSpec custom_function(const History& history, FunctionId f) {
   const std::string_view name = history.functions()[f];
   return {.f = name,
           .argument = has_arguments_in_completions(history, f) ? Argument::restated : Argument::asked,
-          .input = name == "cas" ? Shape::pair : Shape::anything,
+          .input = name == "cas" && takes_pairs(history, f) ? Shape::pair : Shape::anything,
           .returns = true,
           .reads = name == "read" || name == "get"};
 }

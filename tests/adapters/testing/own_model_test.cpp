@@ -42,6 +42,16 @@ History one_after_another(std::string_view f, std::initializer_list<Value::Entry
   return history;
 }
 
+TEST(OwnModel, ItsCasMayHaveAnyArguments) {
+  const Value first = Value::list({7, 0, 1});
+  const auto verdict_after = [&](const Value& returned) {
+    return check_linearizable(Exchanger(), one_after_another("cas", {{first, {}}, {Value::list({7, 1, 2}), returned}}))
+        .kind;
+  };
+  EXPECT_EQ(verdict_after(first), VerdictKind::valid);
+  EXPECT_EQ(verdict_after(Value::list({7, 0, 9})), VerdictKind::invalid);
+}
+
 TEST(OwnModel, ANullArgumentStaysNull) {
   for (const char* f : {"exchange", "put", "write", "get"}) {
     EXPECT_EQ(check_linearizable(Exchanger{}, one_after_another(f, {{7, {}}, {{}, 7}, {{}, 7}})).kind,
