@@ -1,6 +1,7 @@
 #include "zones.hpp"
 
 #include <algorithm>
+#include <numeric>
 
 #include "meter.hpp"
 
@@ -342,8 +343,12 @@ SearchResult search_zones(const RegisterProblem& problem, const Budget& budget, 
   Meter meter(budget, [&] { return bytes; });
   Position limit = no_position;
   // A contradiction tells by when the history is invalid; the history before that may be, too, or has an order to show.
-  for (;;) {
-    Zones zones(problem, limit, meter);
+  // Each pass may find only the latest of many, so after a few passes the first one is found by bisection.
+  constexpr int plain_passes = 3;
+  Position clear = 0;  // There is no contradiction before it.
+  for (int pass = 0;; ++pass) {
+    const Position probed = pass < plain_passes || limit < clear + 2 ? limit : std::midpoint(clear, limit);
+    Zones zones(problem, probed, meter);
     bytes = problem.bytes() + zones.bytes();
     const Position found = zones.contradiction();
     bytes = problem.bytes() + zones.bytes() + problem.operations.size() * sizeof(std::uint32_t);
@@ -353,6 +358,10 @@ SearchResult search_zones(const RegisterProblem& problem, const Budget& budget, 
       limit = found;
       result.kind = VerdictKind::invalid;
       result.died_at = limit - 1;
+      continue;
+    }
+    if (probed != limit) {
+      clear = probed;
       continue;
     }
     if (limit == no_position && witness == Witness::if_needed && !zones.has_failed_cas()) {

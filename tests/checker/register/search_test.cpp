@@ -174,6 +174,17 @@ TEST(Zones, RefuseValuesStoredTwiceAndTheInitialOne) {
   EXPECT_FALSE(zones_apply(compile(again, {.initial = 0})));
 }
 
+TEST(Zones, FindTheFirstOfManyStaleReadsInFewPasses) {
+  constexpr std::uint64_t reads = 4000;
+  History history;
+  for (const int value : {1, 2}) history.ok(history.invoke(0, "write", value), value);
+  for (std::uint64_t read = 0; read < reads; ++read) history.ok(history.invoke(0, "read"), read < 77 ? 2 : 1);
+  const SearchResult result = search_register(compile(history, {}), {}, RegisterEngine::zones);
+  EXPECT_EQ(result.kind, VerdictKind::invalid);
+  EXPECT_EQ(result.died_at, history.completed(2 + 77));
+  EXPECT_LT(result.cost.configurations, 100 * reads);
+}
+
 TEST(Zones, TwoCasLeavingOneValueAreInvalid) {
   History h;
   const auto a = h.invoke(0, "cas", pair(0, 1));
