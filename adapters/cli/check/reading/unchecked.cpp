@@ -49,8 +49,10 @@ DroppedAnswers count_dropped(const History& history, const CheckOptions& options
       continue;
     }
     const Value& error = history.extra(completed).get("error");
-    const Value& value = history.value(completed);
-    const bool has_word = !error.is_null() || (mapped::is_word(value) && value != history.value(history.invoked(o)));
+    // value() would keep each of them unpacked.
+    const Value value = history.copy_of_value(completed);
+    const bool has_word =
+        !error.is_null() || (mapped::is_word(value) && value != history.copy_of_value(history.invoked(o)));
     if (mapped::is_read(f)) {
       ++dropped.failed_reads;
     } else if (f == "cas" || f == "cad") {
