@@ -5,13 +5,18 @@
 // and what it imitates is not tried again. Exhaustion is `invalid`, unless the stack had to forget its oldest entries
 // to stay within its bound: then the search is stuck and says so.
 //
+// Most operations need no member of a class, but there may be hundreds of chains through the classes that would serve
+// them. So the moves are made in stages, by how many members they use, and a later stage waits on the stack.
+//
 // Wing, Gong 1993; Lowe 2017 (depth-first search with a memo), here over the frontier's moves.
 //
 // This is the WGL search specialised for registers, which `--engine wgl` runs on them. search/wgl.cpp has the search
 // for any model, and is the one to read first. The two share no code, and results call both `depth-first`.
 #pragma once
 
+#include <array>
 #include <deque>
+#include <utility>
 
 #include "frontier.hpp"
 
@@ -64,9 +69,11 @@ class DepthFirst {
 
  private:
   static constexpr std::size_t remembered = 1024;  // events
+  static constexpr std::array<std::size_t, 4> members_by_stage{0, 1, 2, SIZE_MAX};
   struct Batch {
     std::size_t position;
     std::vector<Config> configs;  // most promising last
+    std::size_t stage = 0;  // of the next completion; if not 0, it is the one configuration that has had the others
   };
   struct Dead {
     std::size_t position = 0;
@@ -83,18 +90,31 @@ class DepthFirst {
       const ClassId id = timeline_.class_of(o);
       frontier_.join(timeline_.slot(o), id, timeline_.classes()[id]);
     }
-    if (step == Timeline::Step::complete) {
-      const Time now = timeline_.completed(o);
-      demand_.complete(op);
-      alive = frontier_.complete(
-          timeline_.slot(o), now,
-          {.noticed = timeline_.noticed_after(op.to, now), .timeline = &timeline_, .demand = &demand_}, meter);
-    }
+    if (step == Timeline::Step::complete) alive = complete(o, meter);
     if (meter.spent()) return false;
     ++position_;
     if (at >= deepest_) reach(at, alive);
     if (!alive) return false;
     return step != Timeline::Step::complete || choose(meter);
+  }
+
+  bool complete(std::uint32_t o, Meter& meter) {
+    const RegisterOperation& op = timeline_.operation(o);
+    const Time now = timeline_.completed(o);
+    const std::size_t stage = std::exchange(stage_, 0);
+    const Config before = frontier_.configurations()[0];
+    demand_.complete(op);
+    frontier_.limit_moves(members_by_stage.at(stage));
+    const bool alive = frontier_.complete(
+        timeline_.slot(o), now,
+        {.noticed = timeline_.noticed_after(op.to, now), .timeline = &timeline_, .demand = &demand_}, meter);
+    if (frontier_.has_left_out_moves()) {
+      frontier_.hold(before.node);  // The frontier still holds it as its last one.
+      stack_.push_back({position_, {before}, stage + 1});
+      ++waiting_;
+      bound_stack();
+    }
+    return alive;
   }
 
   void reach(std::size_t at, bool alive) {
@@ -159,8 +179,10 @@ class DepthFirst {
     next.push_back(std::move(batch.configs.back()));
     batch.configs.pop_back();
     --waiting_;
+    stage_ = batch.stage;
     if (batch.configs.empty()) stack_.pop_back();
     frontier_.restore(std::move(next));
+    if (stage_ > 0) return distance - 1;  // It is remembered already, and has not died yet.
     Dead& dead = dead_[position_ % remembered];
     if (dead.position == position_ && !dead.configs.empty()) frontier_.drop_imitators(dead.configs, meter);
     remember(dead);
@@ -195,6 +217,7 @@ class DepthFirst {
   Demand demand_;
   std::size_t stack_limit_;
   std::size_t position_ = 0;  // the next event
+  std::size_t stage_ = 0;     // of that event
   std::deque<Batch> stack_;
   std::size_t waiting_ = 0;  // in stack_
   bool forgot_ = false;

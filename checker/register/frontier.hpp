@@ -112,6 +112,12 @@ class Frontier {
     --setting_.capacity[id];
     setting_.window.add(slot, operation, op);
   }
+  // Until the next call, a move may use only so many members of classes.
+  void limit_moves(std::size_t most_members) {
+    setting_.most_members = most_members;
+    setting_.has_left_out = false;
+  }
+  [[nodiscard]] bool has_left_out_moves() const { return setting_.has_left_out; }
   // Takes over configurations and their references to the trace.
   void restore(std::vector<Config> configs) {
     for (const Config& c : configs_) setting_.trace.release(c.node);

@@ -58,6 +58,7 @@
 #pragma once
 
 #include <algorithm>
+#include <utility>
 
 #include "register/meter.hpp"
 #include "setting.hpp"
@@ -176,7 +177,7 @@ class Moves {
     for (const ClassId id : s_.cas_classes_into[value]) {
       const ValueId from = s_.classes[id].from;
       const std::uint32_t what = Move::class_bit | id;
-      if (on_path(what, from) || !s_.has(*c_, id)) continue;
+      if (on_path(what, from) || !may_use(id)) continue;
       links_.push_back({what, from, value, 0});
       reach(from, since);
       links_.pop_back();
@@ -204,11 +205,24 @@ class Moves {
     });
     for (ClassId id = 0; id < s_.classes.size(); ++id) {
       const OpenClass& k = s_.classes[id];
-      if (k.kind != RegisterKind::cas || k.from != value || !s_.has(*c_, id)) continue;
+      if (k.kind != RegisterKind::cas || k.from != value || !may_use(id)) continue;
       links_.push_back({Move::class_bit | id, value, k.to, 0});
       start_at(value, since);
       links_.pop_back();
     }
+  }
+
+  // Whether the chain at hand may get a member of this class.
+  [[nodiscard]] bool may_use(ClassId id) {
+    const auto is_member = [](const Link& link) { return (link.what & Move::class_bit) != 0; };
+    const bool is_full =
+        s_.most_members != SIZE_MAX &&
+        std::cmp_greater_equal(std::ranges::count_if(links_, is_member) + std::ranges::count_if(way_back_, is_member),
+                               s_.most_members);
+    if (is_full && s_.has_left_out) return false;
+    if (!s_.has(*c_, id)) return false;
+    s_.has_left_out = s_.has_left_out || is_full;
+    return !is_full;
   }
 
   // Chains pass no value twice (a loop not needed is left out) and use nothing twice.
@@ -279,7 +293,8 @@ class Moves {
       return use(best);
     }
     writes.each([&](unsigned slot) { use(slot); });
-    if (s_.has_write(*c_, value)) use(Move::class_bit | s_.write_class[value]);
+    const ClassId id = value < s_.write_class.size() ? s_.write_class[value] : none;
+    if (id != none && may_use(id)) use(Move::class_bit | id);
   }
   [[nodiscard]] bool better_source(unsigned slot, unsigned than) const {
     const auto& p = s_.window[slot];
@@ -405,7 +420,7 @@ class Moves {
     for (ClassId id = 0; id < s_.classes.size(); ++id) {
       const OpenClass& k = s_.classes[id];
       const std::uint32_t what = Move::class_bit | id;
-      if (k.kind != RegisterKind::cas || k.from != at || !s_.has(*c_, id) || back_tried(what, k.to)) continue;
+      if (k.kind != RegisterKind::cas || k.from != at || back_tried(what, k.to) || !may_use(id)) continue;
       step_towards(spot, {what, at, k.to, 0});
     }
   }

@@ -21,7 +21,10 @@ struct Setting {
   std::vector<OpenClass> classes;       // by class
   std::vector<ClassId> write_class;     // by value: the class of open writes of it, or none
   std::vector<std::vector<ClassId>> cas_classes_into;  // by value
-  ValueId forgotten = 0;                               // stands for every value nobody mentions any more
+  // Moves that would use more members of classes than this are left out, and `has_left_out` is set.
+  std::size_t most_members = SIZE_MAX;
+  bool has_left_out = false;
+  ValueId forgotten = 0;  // stands for every value nobody mentions any more
 
   Setting(std::uint32_t values, bool recording) : window(values), trace(recording), forgotten(values) {}
 
@@ -38,9 +41,6 @@ struct Setting {
     if (!counted[id]) return true;
     if (tariff.kind == Tariff::Kind::bounding) return std::uint64_t{c.cost} + tariff.prices[id] <= funds;
     return used(c, id) < capacity[id];
-  }
-  [[nodiscard]] bool has_write(const Configuration<M>& c, ValueId value) const {
-    return value < write_class.size() && write_class[value] != none && has(c, write_class[value]);
   }
   // Whether open writes of the value never run dry.
   [[nodiscard]] bool endless_write(ValueId value) const {
@@ -81,11 +81,15 @@ struct Setting {
   void saturate(Configuration<M>& c, const Demand& demand) {
     if (c.uses == 0) return;
     const auto pairs = uses.get(c.uses);
+    const auto has_enough = [&](std::size_t i) {
+      return capacity[pairs[i]] - pairs[i + 1] >= demand.of(classes[pairs[i]].to);
+    };
+    std::size_t first = 0;
+    while (first < pairs.size() && !has_enough(first)) first += 2;
+    if (first == pairs.size()) return;
     std::vector<std::uint32_t> rest;
     for (std::size_t i = 0; i < pairs.size(); i += 2) {
-      const ClassId id = pairs[i];
-      if (capacity[id] - pairs[i + 1] >= demand.of(classes[id].to)) continue;
-      rest.insert(rest.end(), {id, pairs[i + 1]});
+      if (!has_enough(i)) rest.insert(rest.end(), {pairs[i], pairs[i + 1]});
     }
     c.uses = uses.intern(rest);
   }

@@ -109,6 +109,18 @@ TEST(LongHistoryAlone, IsValidForTheFrontierAlone) {
   expect_invalid({.operations = 10'000, .clients = 20, .bad = Bad::stale}, RegisterEngine::frontier);
 }
 
+TEST(LongHistoryAlone, WithFewValuesAndManyTimeoutsTakesAFewStepsForEachOperation) {
+  constexpr std::size_t operations = 20'000;
+  for (const double timeouts : {0.05, 0.2}) {
+    const RegisterProblem problem = problem_of(
+        {.operations = operations, .clients = 5, .mix = Mix::cas, .values = Values::few, .info = timeouts, .seed = 1});
+    const SearchResult result = search_register(problem, {});
+    ASSERT_EQ(result.kind, VerdictKind::valid);
+    EXPECT_EQ(oracle::check_order(problem, result.order, true), "");
+    EXPECT_LT(result.cost.configurations, 15 * operations) << timeouts;
+  }
+}
+
 TEST(LongHistoryAlone, WithHundredsOfClientsNeedsNoMaximum) {
   expect_valid({.operations = 3'000, .clients = 250});
   expect_valid({.operations = 3'000, .clients = 400});
