@@ -111,7 +111,7 @@ class HandRaft(Rows):
     def test_a_description_without_a_status_names_the_keys_to_add_and_spares_a_degraded_cluster(self) -> None:
         self.write('system.toml', re.sub(r'(?m)^(status|transfer) = .*', '', self.read('system.toml')))
         self.expect(f'{RUN} --cluster -- true', 64, 'add `id`, `members` and `voters`')
-        self.expect(f'{RUN} --allow-no-effect -- true', 0, 'voters not tested: the quorum is unknown.*`members`.* each other not tested.*`digest`')
+        self.expect(f'{RUN} --allow-no-effect --verbose -- true', 0, 'voters not tested: the quorum is unknown.*`members`.* each other not tested.*`digest`')
         self.write('own.toml', 'actions.a.run = "true"')
         self.expect(f'{ACT} --allow-no-effect', 0, r'the quorum is unknown.* \$ a on n')
         self.expect(f"{RUN} --max-outage 2s -- sh -c 'kill -STOP $(cat pid?); sleep 4; kill -CONT $(cat pid?)'", 1, 'Outage too long.* quorum: unknown')

@@ -85,7 +85,8 @@ class Production(WithPinnedEtcd):
     def test_real_the_result_has_what_etcd_ran_with_and_a_replay_needs_no_password(self):
         self.configure(2500, 'election-timout: 9\n')
         self.sh('mkdir "a b"; mv etcd.yaml "a b"')
-        self.expect(f'cd "a b"; faultline run {SECURED} --out ../runs --nemesis none --time-limit 2s --rate 100/s --set etcd.snapshot-count=77',
+        self.expect(f'cd "a b"; faultline run {SECURED} --out ../runs --nemesis none --time-limit 2s --rate 100/s --set etcd.snapshot-count=77 '
+                    '--set etcd.auto-compaction-retention=0',
                     0, r'not tested: .*some of your settings .*system: etcd [0-9.]+, with TLS and authentication')
         self.assertRegex(self.read('runs/latest/summary.md'), 'does not know election.{1,2}timout')
         versions = json.loads(self.read('runs/latest/verdict.json'))['versions']

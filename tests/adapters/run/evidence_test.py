@@ -155,7 +155,7 @@ class Mechanism(WithStore):
 
     def test_power_losses_change_to_images_only_if_the_supervisor_misses_writes(self):
         self.needs_images()
-        self.expect(self.POWER, 0, 'is mapped shared and writable; starting again on disk images.*not tested: torn and reordered writes')
+        self.expect(self.POWER, 0, 'is mapped shared and writable; starting again on disk images.*not tested: .*torn and reordered writes')
         self.assertGreater(self.goal('power')['count'], 0)
         self.assertEqual(len(list(self.folder.glob('runs/*/*/run.toml'))), 1)
         self.assertIn('mechanism = "image"', self.read('runs/latest/run.toml'))

@@ -1,5 +1,7 @@
 #include "node_service.hpp"
 
+#include <fmt/format.h>
+
 #include <arpa/inet.h>
 #include <poll.h>
 #include <sys/socket.h>

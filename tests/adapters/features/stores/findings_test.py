@@ -124,7 +124,7 @@ class Findings(AsAUser):
 
     def test_status_may_lack_a_digest_only_on_a_node_without_a_replica(self):
         self.plant('no-replica', STATUS)
-        self.expect(RUN + '--nemesis none', 0, '– Replicas hold the same data +not tested: not every node reports `applied`')
+        self.expect(RUN + '--nemesis none --verbose', 0, '– Replicas hold the same data +not tested: not every node reports `applied`')
         self.plant('no-digest', STATUS)
         self.expect(RUN + '--nemesis none --verbose', 2, r'\? Replicas hold the same data')
 

@@ -1,6 +1,8 @@
 // The suite's plan and verdict, on a system whose behaviour in each test is given.
 #include "adapters/features/suite/planning/suite_planner.hpp"
 
+#include <fmt/format.h>
+
 #include <gtest/gtest.h>
 
 #include <faultline/formats.hpp>

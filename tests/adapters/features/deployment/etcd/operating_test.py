@@ -61,7 +61,7 @@ class Cluster(RunningEtcd):
         self.expect(f'{ONE} --cluster --time-limit 2s', 2, 'not tested: member m3 .*refused')
         self.expect(f'{ONE} --cluster {SYSTEMCTL} --recovers-within 4s --yes', 2, 'Nothing was struck, because the cluster is not healthy: member m3')
         self.sh('LC_ALL=C sed -i s/alice-alice/mabel-mabel/g m3.etcd/member/snap/db; members start 3; members ready 3')
-        self.expect(f'{ONE} --time-limit 2s', 0, 'not tested: member m2 .*add --cluster.* not tested: member m3')
+        self.expect(f'{ONE} --time-limit 2s --verbose', 0, 'not tested: member m2 .*add --cluster.* not tested: member m3')
         self.expect(f'{ALL} --skip-hashkv --time-limit 2s', 0, 'not tested: the comparison of HashKV')
         self.expect(f'{ONE} --cluster --time-limit 2s', 1, 'm1 and m3 have different hashes')
 
@@ -82,7 +82,7 @@ class Cluster(RunningEtcd):
         self.expect(f'{ALL} --recovers-within 5s -- members stop 3', 1, 'Did not recover m3')
         self.sh('members start 3; members ready 3')
         self.expect(f'{ALL} --quiet-for 2s -- members replace 3 1 3', 0, '3 of 3 members agree.* member m3 was removed, member m3 was added')
-        self.expect(f'{ALL} --expect-voters 2 --quiet-for 2s -- members replace 3 1', 0, r'not tested: the final state of m3 \(it was removed')
+        self.expect(f'{ALL} --expect-voters 2 --quiet-for 2s --verbose -- members replace 3 1', 0, r'not tested: the final state of m3 \(it was removed')
 
     def test_real_the_clients_follow_when_every_member_is_replaced(self):
         self.expect(f"{ONE} --cluster -- sh -ec 'for n in 1 2 3; do members replace $n $((n + 1)) $((n + 3)); sleep 2; done'", 0, 'keys: 3 of 3')

@@ -70,7 +70,7 @@ class Outcomes(RunningEtcd):
                       'role grant-permission ci --prefix=true readwrite faultline/', 'user grant-role ci ci', 'auth enable'):
             self.sh(f'members ctl 1 {words}')
         as_root, as_ci = (f'{ONE} --cluster --time-limit 2s --user {user}:{user}word' for user in ('root', 'ci'))
-        self.expect(as_ci, 0, 'not tested: the comparison of HashKV')
+        self.expect(f'{as_ci} --verbose', 0, 'not tested: the comparison of HashKV')
         replace_in_store('alice-alice', 'mabel-mabel')
         self.expect(as_root, 1, 'm3 alone differs')
         for _ in range(2):
@@ -83,7 +83,7 @@ class Outcomes(RunningEtcd):
         self.sh('members stop 3; members ready 1')
         self.expect(f'{CLUSTER} -- members replace 3 1 3', 2, 'not started, because member m3.*add --repair')
         self.expect(f'{CLUSTER} --repair --recovers-within 5s -- true', 2, 'member m3')
-        self.expect(f'{CLUSTER} --repair -- members replace 3 1 3', 0, "3 of 3 voters.* Your application's data is kept not tested")
+        self.expect(f'{CLUSTER} --repair --verbose -- members replace 3 1 3', 0, "3 of 3 voters.* Your application's data is kept not tested")
 
     def test_real_a_peer_url_on_which_its_member_does_not_listen_does_not_pass(self) -> None:
         self.write('update', """members ctl 1 member update "$(members ctl 1 member list | awk -F, '/ m3,/ {print $1}')" --peer-urls "$1" """)
