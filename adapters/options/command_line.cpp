@@ -70,13 +70,17 @@ class CommandLineReader {
       refuse(fmt::format("{0} needs a value: {0} {1}", typed.spelling, option->placeholder));
     } else if (option->name == "set") {
       line_.keys.push_back(*text);
-    } else if (option->name == "test" && line_.options.contains("test")) {
-      // A later value replaces an earlier one, but a test that was named must not be left out silently.
-      line_.options["test"] += "," + *text;
+    } else if (adds_up(option->name) && line_.options.contains(option->name)) {
+      line_.options[option->name] += (option->name == "server-flags" ? " " : ",") + *text;
     } else {
       line_.options[option->name] = *text;
     }
     return option;
+  }
+
+  // A later value replaces an earlier one, but a test or a setting that was named must not be left out silently.
+  static bool adds_up(std::string_view name) {
+    return name == "test" || name == "mvcc" || name == "maelstrom" || name == "avoid" || name == "server-flags";
   }
 
   // Some flags give consent, so a value that is not understood is an error even if a later one would replace it.

@@ -37,6 +37,11 @@ void expect_suggestions(const Guesses& guesses) {
   for (const auto& [line, meant] : guesses) expect_one_error(line, "did you mean '" + meant + "'?");
 }
 
+TEST(CommandLine, RepeatedSettingsAddUp) {
+  EXPECT_EQ(typed_line("run --mvcc leases=on --mvcc watches=1").value().mvcc.text(), "leases=on,watches=1");
+  EXPECT_EQ(typed_line("run --server-flags --a --server-flags --b").value().server_flags(), "--a --b");
+}
+
 TEST(CommandLine, RepeatedTestsAddUp) {
   EXPECT_EQ(typed_line("suite --test restart --test figure-8").value().test(),
             (std::vector<std::string>{"restart", "figure-8"}));

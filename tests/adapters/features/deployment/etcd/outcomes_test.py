@@ -101,7 +101,7 @@ class Outcomes(RunningEtcd):
                       'user add root:rootword', 'user grant-role root root', 'auth enable'):
             self.sh(f'members ctl 1 {words}')
         result = self.sh(f'{ONE} --cluster --user root:rootword --time-limit 2s')
-        self.assertRegex(result, '(?s)users and roles.*under faultline/abcd2345/.*doctor --heal')
+        self.assertRegex(result, '(?s)under faultline/abcd2345/.*doctor --heal.*users and roles')
         self.assertNotIn('settings', result)
 
     def test_real_a_member_in_a_crash_loop_is_named(self) -> None:
