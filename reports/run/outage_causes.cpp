@@ -68,7 +68,8 @@ std::optional<Antecedent> holder_of_leader(const Antecedents& all) {
 std::optional<Antecedent> chosen_by_time(const Antecedents& all, bool knows_leader) {
   constexpr Duration same_moment = std::chrono::milliseconds(300);
   const auto has_just_hit_leader = [](const Antecedent& one) {
-    return !one.has_ended && one.is_recent() && one.has_hit_leader && can_delay(*one.band) && can_stop_service(*one.band);
+    return !one.has_ended && one.is_recent() && one.has_hit_leader && can_delay(*one.band) &&
+           can_stop_service(*one.band);
   };
   if (auto one = the_only(all, has_just_hit_leader)) return one;
   const auto has_begun_with_it = [&](const Antecedent& one) {
