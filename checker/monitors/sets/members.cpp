@@ -311,7 +311,7 @@ class MemberSearch {
     element.busy |= bit;
     element.items[slot] = item;
     (does == Does::change ? element.does : element.sees)[inside] |= bit;
-    if (!apart_) slot_of_[item] = slot;
+    slot_of_[item] = slot;  // A read of the whole set has one in each element, which complete() looks up.
     for (World& world : worlds_) {
       const Lives& before = pool_[world.lives[e]];
       const bool changes = std::any_of(before.begin(), before.end(), [&](const Life& life) {
