@@ -207,7 +207,7 @@ inline constexpr FindingClass all[] = {
     {weaker_levels, "wrong-echo", "A reply does not match its request",
      "A reply does not hold the payload of its request"},
 
-    {mvcc, "refused-write-applied", "A write took effect although it must not",
+    {mvcc, "refused-write-applied", "A refused or skipped write took effect",
      "A reply shows the value of a request that was refused or had to be, or of the branch that was not taken"},
     {mvcc, "phantom-value", "A reply shows a value that was never written"},
     {mvcc, "revision-went-back", "A write got an old revision",

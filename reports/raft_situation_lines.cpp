@@ -36,7 +36,7 @@ std::size_t count_met_situations(const RaftSituationCounts& met) {
 }  // namespace
 
 std::string raft_situations_line(const RaftSituationCounts& met, std::string_view system) {
-  return fmt::format("The nodes{} met {} of {} situations of Raft's messages.",
+  return fmt::format("The nodes{} met {} of {} situations that a Raft node must handle.",
                      system.empty() ? "" : " of " + outside(system), count_met_situations(met), raft_situations.size());
 }
 

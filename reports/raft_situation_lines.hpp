@@ -8,7 +8,7 @@
 
 namespace faultline::reports {
 
-// "The nodes met 64 of 74 situations of Raft's messages." `system` is named unless it is empty.
+// "The nodes met 64 of 74 situations that a Raft node must handle." `system` is named unless it is empty.
 std::string raft_situations_line(const RaftSituationCounts& met, std::string_view system = {});
 // {"met":64,"total":74,"rows":[{"id","situation","messages"}]}, with all rows of the table. Null if none was met, which
 // means that no message was read.

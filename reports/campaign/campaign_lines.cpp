@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cctype>
 #include <map>
+#include <ranges>
 #include <utility>
 
 #include "finding_title.hpp"
@@ -41,18 +42,22 @@ void add_broken_lines(std::vector<MarkedLine>& lines, const CampaignReport& repo
 
 // Goals that were missed for one reason share a line.
 void add_goal_lines(std::vector<MarkedLine>& lines, const std::vector<Property>& checks, bool are_required) {
-  std::map<std::pair<std::string, std::string>, std::vector<std::string>> by_reason;
+  std::map<std::pair<std::string, std::string>, std::vector<TestGoal>> by_reason;
   for (const Property& check : checks) {
     for (const TestGoal& gap : check.gaps) {
       if (gap.makes_unknown() == are_required && !gap.is_missing_fault)
-        by_reason[{gap.reason + remedy_text(gap.remedy), gap.scope}].push_back(gap.name);
+        by_reason[{gap.reason + remedy_text(gap.remedy), gap.scope}].push_back(gap);
     }
   }
-  for (const auto& [key, names] : by_reason) {
+  for (const auto& [key, gaps] : by_reason) {
+    const auto names = std::ranges::to<std::vector>(std::views::transform(gaps, &TestGoal::name));
+    const auto is_fault = [](const TestGoal& gap) { return gap.id == TestGoal::Id::fault; };
+    const char* const kind = gaps.size() > 1 && std::ranges::all_of(gaps, is_fault) ? "each of the faults " : "";
     const auto& [reason, scope] = key;
     const std::string place = scope.empty() ? "" : " in " + spoken(scope);
     lines.push_back({are_required ? "?" : "–",
-                     fmt::format("not tested: {} ({}){}", with_commas(names), spoken(reason), place), names.size()});
+                     fmt::format("not tested: {}{} ({}){}", kind, with_commas(names), spoken(reason), place),
+                     names.size()});
   }
 }
 
@@ -100,8 +105,14 @@ void add_coverage_lines(std::vector<MarkedLine>& lines, const CampaignReport& re
   const auto suite = std::ranges::find(checks, "suite", &Property::id);
   if (suite != checks.end() && suite->state() == Property::State::not_tested)
     lines.push_back({"–", "not tested: " + spoken(suite->lack)});
-  for (std::string& line : raft_situations_lines(report)) lines.push_back({"–", std::move(line)});
   if (report.hunt && report.raft_situations.empty()) add_unseen_situations(lines, *report.hunt);
+}
+
+void add_uncovered_lines(std::vector<MarkedLine>& lines, const CampaignReport& report,
+                         const std::vector<Property>& checks) {
+  add_coverage_lines(lines, report, checks);
+  add_goal_lines(lines, checks, /*are_required=*/false);
+  add_check_lines(lines, checks, /*are_required=*/false);
 }
 
 }  // namespace
@@ -175,8 +186,16 @@ std::vector<MarkedLine> check_counts(const std::vector<Property>& checks) {
   const auto known = static_cast<std::size_t>(std::ranges::count_if(checks, &Property::is_known));
   add("✗", count(Property::State::broken) - known, "failed");
   add("–", known, "known to fail");
-  add("–", count(Property::State::not_tested), "not tested");
   return counts;
+}
+
+std::vector<MarkedLine> uncovered_lines(const CampaignReport& report, const std::vector<Property>& checks) {
+  std::vector<MarkedLine> lines;
+  for (const TestGoal& gap : missing_faults(checks)) {
+    if (!gap.makes_unknown()) lines.push_back({"–", std::string(not_tested_label) + gap_text(gap)});
+  }
+  add_uncovered_lines(lines, report, checks);
+  return lines;
 }
 
 std::vector<MarkedLine> limit_lines(const CampaignReport& report, const std::vector<Property>& checks) {
@@ -189,9 +208,8 @@ std::vector<MarkedLine> limit_lines(const CampaignReport& report, const std::vec
   add_goal_lines(lines, checks, /*are_required=*/true);
   add_check_lines(lines, checks, /*are_required=*/true);
   if (decide_verdict) add_unknown_run_lines(lines, report);
-  add_coverage_lines(lines, report, checks);
-  add_goal_lines(lines, checks, /*are_required=*/false);
-  add_check_lines(lines, checks, /*are_required=*/false);
+  for (std::string& line : raft_situations_lines(report)) lines.push_back({"–", std::move(line)});
+  add_uncovered_lines(lines, report, checks);
   // Such a failure of a node can hide a bug.
   if (const std::size_t kinds = report.excused.size(); kinds > 0) {
     const std::string all = fmt::format("{} kinds of expected node failure; the report lists them", kinds);

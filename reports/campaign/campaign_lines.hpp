@@ -22,8 +22,10 @@ std::vector<std::string> account_lines(const CampaignReport& report, const Campa
 // The findings that match a known issue of the release, with a line for each issue, and then the accepted ones.
 std::vector<MarkedLine> old_finding_lines(const CampaignReport& report);
 
-// "9 checks passed", "2 failed", "3 not tested"
+// "9 checks passed", "2 failed". What was not tested has lines instead of a count.
 std::vector<MarkedLine> check_counts(const std::vector<Property>& checks);
+// What was not tested, as far as that leaves the verdict as it is.
+std::vector<MarkedLine> uncovered_lines(const CampaignReport& report, const std::vector<Property>& checks);
 // What broke or was not tested, with its reason. Those that decide the verdict come first.
 std::vector<MarkedLine> limit_lines(const CampaignReport& report, const std::vector<Property>& checks);
 

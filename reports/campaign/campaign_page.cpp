@@ -2,19 +2,14 @@
 // finding, with its picture and its command, beside what was tested, and then each finding over the last nights.
 #include "campaign_page.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <set>
 #include <string>
 
 #include "campaign_parts.hpp"
 #include "finding_title.hpp"
 #include "html/frame.hpp"
-#include "html/html_checks.hpp"
 #include "html_overview.hpp"
 #include "target_comparison.hpp"
-#include "target_situations.hpp"
 #include "text/tested_programs.hpp"
 #include "words.hpp"
 
@@ -23,6 +18,7 @@ namespace {
 
 constexpr const char* campaign_rules = R"css(
 .nights>li{display:grid;grid-template-columns:minmax(0,1fr) 270px minmax(0,19em);gap:2px 18px;align-items:center}
+.amounts small{flex-basis:100%}
 .nights small{color:var(--tone)}
 .nights a{text-decoration:none}
 .nights a:hover{text-decoration:underline}
@@ -65,59 +61,8 @@ std::string since_last_night(const CampaignReport& report, const CampaignFinding
 std::string campaign_page_sentence(const CampaignReport& report, const CampaignExtras& extras) {
   const CampaignFinding* leading = leading_finding(report);
   const std::vector<RefusedTest> refused = refused_tests(report);
-  if (leading == nullptr) return refused.empty() ? campaign_sentence(report) : refusal_sentence(refused.front());
+  if (leading == nullptr) return refused.empty() ? brief_campaign_sentence(report) : refusal_sentence(refused.front());
   return finding_title(*leading) + "." + since_last_night(report, *leading, extras);
-}
-
-std::string share_text(std::size_t part, std::size_t whole) {
-  return part == whole ? grouped(part) : grouped(part) + " of " + grouped(whole);
-}
-
-std::vector<std::pair<std::string, std::string>> tested_amounts(const CampaignReport& report) {
-  const CampaignCounts counts = campaign_counts(report);
-  std::vector<std::pair<std::string, std::string>> amounts{{"Runs", share_text(counts.done, counts.runs)}};
-  if (!report.test_marks.empty()) {
-    const auto has_result = [](const auto& mark) { return mark.second != "untested"; };
-    const auto with_result = static_cast<std::size_t>(std::ranges::count_if(report.test_marks, has_result));
-    amounts.emplace_back("Tests of the Raft suite",
-                         share_text(with_result, std::max(with_result, report.applying_tests)));
-  }
-  if (report.hunt && report.hunt->episodes > 0)
-    amounts.emplace_back("Random fault sequences", grouped(report.hunt->episodes));
-  std::set<std::string> planned, run;
-  if (report.hunt) planned.insert(report.hunt->workloads_never_run.begin(), report.hunt->workloads_never_run.end());
-  for (const CampaignCell& cell : report.cells) {
-    planned.insert(cell.workload);
-    if (cell.runs > cell.not_run) run.insert(cell.workload);
-  }
-  amounts.emplace_back("Workloads", share_text(run.size(), planned.size()));
-  const auto& faults = report.coverage.faults;
-  const auto effective = std::ranges::count_if(faults, [](const auto& fault) { return fault.second.bit > 0; });
-  if (!faults.empty()) amounts.emplace_back("Kinds of faults that took effect", std::to_string(effective));
-  amounts.emplace_back("Operations", grouped(report.coverage.operations));
-  return amounts;
-}
-
-void write_what_was_tested(HtmlWriter& html, const CampaignReport& report) {
-  html.open("ul", {{"class", "rows"}});
-  for (const auto& [label, amount] : tested_amounts(report))
-    html.open("li").element("span", {}, label).text(" ").element("span", {}, amount).close("li");
-  html.close("ul");
-  if (leading_finding(report) != nullptr && !report.stopped.empty())
-    html.value_element("p", {{"class", "caveat"}}, spoken(report.stopped));
-  for (const std::string& line : raft_situations_lines(report))
-    html.open("p", {{"class", "advice"}}).value_element("a", {{"href", "#coverage"}}, line).close("p");
-  if (!report.hunt || report.hunt->situations.empty() || !report.raft_situations.empty()) return;
-  const std::vector<HuntSituation>& situations = report.hunt->situations;
-  const auto never = std::ranges::count(situations, 0U, &HuntSituation::times);
-  if (never == 0) return;
-  html.open("p", {{"class", "advice"}}).text("Not tested: ");
-  html.element("a", {{"href", "#coverage"}}, fmt::format("{} of {}", never, counted(situations.size(), "situation")));
-  html.text(", which the random faults were not seen to reach.").close("p");
-}
-
-void write_checks_card(HtmlWriter& html, const CampaignReport& report) {
-  write_card(html, {"Checks"}, [&report](HtmlWriter& card) { write_checks(card, campaign_properties(report)); });
 }
 
 void write_campaign_summary(HtmlWriter& html, const CampaignReport& report, const CampaignExtras& extras) {
@@ -128,12 +73,10 @@ void write_campaign_summary(HtmlWriter& html, const CampaignReport& report, cons
     if (has_missed_canary) write_canaries(column, report);
     if (leading != nullptr) return;
     write_run_notes(column, "Broken runs", report.broken);
-    write_checks_card(column, report);
+    write_checks_cards(column, report);
   };
   const PageContent tested = [&](HtmlWriter& column) {
-    const char* subject = report.hunt ? "hunt" : "campaign";
-    write_card(column, {fmt::format("What this {} tested", report.nights.empty() ? subject : "night")},
-               [&report](HtmlWriter& card) { write_what_was_tested(card, report); });
+    write_tested_card(column, report);
     // With earlier nights, each finding has its row below.
     if (extras.trends.empty() || campaign_counts(report).fresh > 1) write_other_finding_links(column, report);
   };
@@ -150,14 +93,12 @@ void write_campaign_summary(HtmlWriter& html, const CampaignReport& report, cons
   if (!opens_with_targets) write_comparison(html, report);
   if (!is_quiet) write_last_nights(html, report, extras.trends);
   if (!has_only_refusals) write_changes_card(html, changes_of(report));
-  if (leading != nullptr) write_checks_card(html, report);
+  if (leading != nullptr) write_checks_cards(html, report);
 }
 
 void write_runs_tab(HtmlWriter& html, const CampaignReport& report) {
-  if (leading_finding(report) != nullptr) {
-    write_card(html, {}, [&report](HtmlWriter& card) { card.element("p", {}, campaign_sentence(report)); });
-    write_run_notes(html, "Broken runs", report.broken);
-  }
+  write_card(html, {}, [&report](HtmlWriter& card) { card.element("p", {}, campaign_sentence(report)); });
+  if (leading_finding(report) != nullptr) write_run_notes(html, "Broken runs", report.broken);
   write_matrix(html, report);
   if (campaign_counts(report).canaries_missed == 0) write_canaries(html, report);
   write_run_notes(html, "Runs without a verdict", report.unknowns);

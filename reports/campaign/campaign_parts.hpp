@@ -62,4 +62,9 @@ void write_known_tables(HtmlWriter& html, const std::vector<CampaignFinding>& fi
 void write_last_nights(HtmlWriter& html, const CampaignReport& report, std::span<const FindingTrend> trends);
 void write_night_counts(HtmlWriter& html, const CampaignReport& report);
 
+// campaign_tested.cpp
+void write_tested_card(HtmlWriter& html, const CampaignReport& report);
+// The checks, and below them what was not tested.
+void write_checks_cards(HtmlWriter& html, const CampaignReport& report);
+
 }  // namespace faultline::reports

@@ -277,6 +277,20 @@ std::string expected_findings_clause(const CampaignReport& report) {
                      counted(report.canaries.size(), "expected finding was", "expected findings were"));
 }
 
+// Each begins with a space.
+std::string closing_sentences(const CampaignReport& report) {
+  constexpr double seconds_of_short_hunt = 300;
+  std::string text;
+  if (!report.gone.empty())
+    text += " " + counted(report.gone.size(), "earlier finding was", "earlier findings were") + " not seen.";
+  if (!report.not_retested.empty())
+    text += " " + counted(report.not_retested.size(), "earlier finding was", "earlier findings were") + " not tested.";
+  if (report.hunt && report.seconds < seconds_of_short_hunt &&
+      std::ranges::contains(std::array{0, 2}, campaign_exit_code(report)))
+    text += " A hunt this short covers little; give it 10 min or more.";
+  return report.stopped.empty() ? text : text + " " + spoken(report.stopped);
+}
+
 }  // namespace
 
 std::string stage_text(const std::string& stage) {
@@ -367,7 +381,6 @@ std::string campaign_headline(const CampaignReport& report) {
 }
 
 std::string campaign_sentence(const CampaignReport& report) {
-  constexpr double seconds_of_short_hunt = 300;
   const CampaignCoverage& coverage = report.coverage;
   std::string text =
       fmt::format("{}. {} of {} succeeded{}{}.", runs_phrase(report), grouped(coverage.ok),
@@ -376,14 +389,14 @@ std::string campaign_sentence(const CampaignReport& report) {
     const std::vector<std::string>& missing = report.hunt->workloads_never_run;
     text += fmt::format(" {} never ran: {}.", counted(missing.size(), "workload"), with_commas(missing));
   }
-  if (!report.gone.empty())
-    text += " " + counted(report.gone.size(), "earlier finding was", "earlier findings were") + " not seen.";
-  if (!report.not_retested.empty())
-    text += " " + counted(report.not_retested.size(), "earlier finding was", "earlier findings were") + " not tested.";
-  if (report.hunt && report.seconds < seconds_of_short_hunt &&
-      std::ranges::contains(std::array{0, 2}, campaign_exit_code(report)))
-    text += " A hunt this short covers little; give it 10 min or more.";
-  return report.stopped.empty() ? text : text + " " + spoken(report.stopped);
+  return text + closing_sentences(report);
+}
+
+std::string reports::brief_campaign_sentence(const CampaignReport& report) {
+  const bool has_known = campaign_counts(report).known > 0;
+  return fmt::format("{}{}.{}{}", runs_phrase(report), expected_findings_clause(report),
+                     has_known ? " A known finding is one that the campaign file accepts." : "",
+                     closing_sentences(report));
 }
 
 }  // namespace faultline

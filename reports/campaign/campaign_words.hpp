@@ -30,6 +30,8 @@ inline constexpr std::string_view leader_change_situation = "new-leader";
 bool has_taken_effect(const CampaignReport& report, const std::string& fault);
 // "at least 31 times; struck at 9 of its 9 file calls", "not seen: the description has no [membership]"
 std::string frequency_text(const HuntSituation& situation);
+// campaign_sentence() without the amounts, which a page lists beside it.
+std::string brief_campaign_sentence(const CampaignReport& report);
 std::string_view verdict_tone(const CampaignReport& report);  // good, bad, unknown, broken
 
 // Reports keep these apart. A finding that matches an issue still fails the campaign, until a [[known]] table accepts it.

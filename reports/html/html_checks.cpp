@@ -20,15 +20,18 @@ std::string failure_of(const Property& check) {
   return "Not true: " + outside(check.claim);
 }
 
+std::string title_of(const Property& check) {
+  if (check.is_known) return outside(check.claim) + ", except for known findings";
+  return check.state() == Property::State::broken ? failure_of(check) : outside(check.claim);
+}
+
 void write_check_rows(HtmlWriter& html, std::span<const Property> checks) {
   if (checks.empty()) return;
   html.open("ul").line_break();
   for (const Property& check : checks) {
     const PropertyMark mark = mark_of(check);
-    html.open("li", {{"class", std::string(mark.tone)}}).element("b", {}, mark.glyph);
-    const bool is_broken = check.state() == Property::State::broken;
-    const std::string title = is_broken ? failure_of(check) : outside(check.claim);
-    html.element("span", {}, check.is_known ? title + " (known)" : title).open("div");
+    html.open("li", {{"class", std::string(mark.tone)}}).element("b", {}, check.is_known ? "–" : mark.glyph);
+    html.element("span", {}, title_of(check)).open("div");
     for (const std::string& line : property_details(check)) html.value_element("div", {}, line);
     html.close("div").close("li").line_break();
   }

@@ -400,11 +400,13 @@ Property suite_property(const SuiteReport& report) {
     property.count = passed;
     property.evidence = report.counts_text();
   } else if (passed == 0) {
-    property.lack = counted(applying, "test") + " from the suite; `faultline suite` plays them all";
+    property.lack = counted(applying, "test") + " of the Raft suite; `faultline suite` runs them all";
   } else {
     const std::string rest = passed < applying ? fmt::format("{} of", applying - passed) : "parts of";
-    property.lack = fmt::format("{} {} from the suite; {} passed{}, and `faultline suite` plays them all", rest,
-                                counted(applying, "test"), passed, in_part_text(report));
+    const bool has_both = passed < applying && !in_part_text(report).empty();
+    property.lack =
+        fmt::format("{} {} of the Raft suite{}; `faultline suite` runs them all", rest, counted(applying, "test"),
+                    has_both ? fmt::format(", and parts of the {} that passed", passed) : "");
   }
   // The test is there only if the user has named a next version.
   const auto upgrade = std::ranges::find(report.tests, "upgrade", &SuiteTest::name);

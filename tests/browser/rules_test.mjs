@@ -127,5 +127,5 @@ assert.match(await moved.locator('.cmd:has-text("shrunk")').textContent(), /^fau
 const {page: known} = await open(browser, join(pages, 'night-of-known.html'), {paints: false});
 const colourOf = (page, row) => page.locator(`.checks li:has-text("${row}") > b`).first().evaluate(mark => getComputedStyle(mark).color);
 assert.equal(await known.locator('.checks .bad').count(), 0);
-assert.notEqual(await colourOf(known, '(known)'), await colourOf(moved, 'Not true'));
+assert.notEqual(await colourOf(known, 'except for known findings'), await colourOf(moved, 'Not true'));
 await browser.close();

@@ -163,7 +163,7 @@ TEST(NightPage, OnlyACheckThatANewFindingBreaksIsRed) {
   EXPECT_TRUE(says(night.page(), R"(<li class="bad"><b>✗</b><span>Not true)"));
   night.report.findings.pop_back();
   EXPECT_FALSE(says(night.page(), R"(<li class="bad"><b>✗</b><span>)"));
-  EXPECT_TRUE(says(night.page(), R"(<li class="unknown"><b>✗</b><span>Not true)"));
+  EXPECT_TRUE(says(night.page(), R"(<li class="unknown"><b>–</b><span>Operations are consistent, except for known)"));
 }
 
 TEST(NightPage, ItCountsOnlyTheTestsThatApply) {

@@ -49,7 +49,8 @@ TEST(RareWalks, AWalkOfARunWithAFindingIsNotRepeated) {
 TEST(SituationLines, AllFormatsCountTheRowsOfTheTableAndNoOthers) {
   const RaftSituationCounts met{{"vote-rival", 3}, {"snapshot-older", 1}, {"snapshot-again", 0}, {"unknown", 9}};
   const std::string total = std::to_string(raft_situations.size());
-  EXPECT_EQ(reports::raft_situations_line(met), "The nodes met 2 of " + total + " situations of Raft's messages.");
+  EXPECT_EQ(reports::raft_situations_line(met),
+            "The nodes met 2 of " + total + " situations that a Raft node must handle.");
   const Value stored = reports::raft_situations_value(met);
   EXPECT_TRUE(stored.get("met") == Value(2));
   EXPECT_EQ(stored.get("rows").as_list().size(), raft_situations.size());
