@@ -17,9 +17,11 @@
 #include "monitors/monitor.hpp"
 #include "monitors/sets/members.hpp"
 #include "monitors/tallies.hpp"
+#include "register/appends.hpp"
 #include "register/register.hpp"
 #include "search/containers/container_search.hpp"
 #include "search/generic.hpp"
+#include "search/own_model.hpp"
 #include "unseen.hpp"
 
 namespace faultline {
@@ -182,6 +184,9 @@ SearchResult decide(const M& model, std::string_view name, const Items& items, c
     if (name == "monitor") return {.engine = "monitor", .reason = "the monitor cannot decide this history"};
   }
   // The generic engines remain as a second opinion under their own names.
+  if constexpr (std::is_same_v<M, Kv>) {
+    if (auto found = name == "auto" ? search_appends(items, model.initial, budget) : std::nullopt) return *found;
+  }
   if constexpr (std::is_same_v<M, Kv> || is_container_model<M>) {
     if (auto found = name == "auto" ? search_container(model, items, budget) : std::nullopt) return *found;
     if (name == "auto") return search_seen(items, model, budget);
@@ -233,8 +238,9 @@ Result<Engine> make_engine(const AnyModel& model, std::string_view name) {
 Result<Engine> make_engine(std::function<std::unique_ptr<Space>()> make_space, std::string_view name) {
   const auto generic = generic_of(name);
   if (!generic) return unknown_engine(name);
-  return Engine([make_space = std::move(make_space), generic](const Items& items, const Budget& budget) {
-    return search_generic(items, [&](const Items&, const Budget&) { return make_space(); }, budget, *generic);
+  const SpaceFactory factory = [make = std::move(make_space)](const Items&, const Budget&) { return make(); };
+  return Engine([factory, generic, is_auto = name == "auto"](const Items& items, const Budget& budget) {
+    return is_auto ? search_own_model(items, factory, budget) : search_generic(items, factory, budget, *generic);
   });
 }
 

@@ -6,7 +6,9 @@
 // to stay within its bound: then the search is stuck and says so.
 //
 // Most operations need no member of a class, but there may be hundreds of chains through the classes that would serve
-// them. So the moves are made in stages, by how many members they use, and a later stage waits on the stack.
+// them. So the moves are made in stages, by how many members they use. A later stage waits on the stack below the
+// alternatives of the events just before it: a member that is spent without need may be missing thousands of events
+// later, and the search could not go back that far.
 //
 // Wing, Gong 1993; Lowe 2017 (depth-first search with a memo), here over the frontier's moves.
 //
@@ -14,6 +16,7 @@
 // for any model, and is the one to read first. The two share no code, and results call both `depth-first`.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <deque>
 #include <utility>
@@ -37,11 +40,13 @@ class DepthFirst {
         stack_limit_(stack_limit),
         dead_(remembered) {}
 
-  // Goes on until there is an answer, `steps` more have been made, or it has gone back `patience` events in all.
+  // Goes on until there is an answer, `steps` more have been made, or it has gone back `patience` events more than the
+  // furthest event has advanced.
   State run(Meter& meter, std::uint64_t steps, std::uint64_t patience) {
     const std::uint64_t until = meter.steps() + steps;
+    const std::size_t deepest_before = deepest_;
     std::uint64_t gone_back = 0;
-    while (state_ == State::running && meter.steps() < until && gone_back < patience) {
+    while (state_ == State::running && meter.steps() < until && gone_back < patience + (deepest_ - deepest_before)) {
       if (frontier_.configurations().empty()) {
         gone_back += back(meter);
       } else if (position_ == timeline_.size()) {
@@ -72,6 +77,7 @@ class DepthFirst {
   static constexpr std::array<std::size_t, 4> members_by_stage{0, 1, 2, SIZE_MAX};
   struct Batch {
     std::size_t position;
+    std::size_t rank;             // The stack is ordered by it. It is the position, except for a later stage.
     std::vector<Config> configs;  // most promising last
     std::size_t stage = 0;  // of the next completion; if not 0, it is the one configuration that has had the others
   };
@@ -82,15 +88,13 @@ class DepthFirst {
 
   bool forward(Meter& meter) {
     const auto [o, step] = timeline_[position_];
-    const RegisterOperation& op = timeline_.operation(o);
     const std::size_t at = position_;
     bool alive = true;
-    if (step == Timeline::Step::invoke) frontier_.invoke(timeline_.slot(o), o, op);
-    if (step == Timeline::Step::join) {
-      const ClassId id = timeline_.class_of(o);
-      frontier_.join(timeline_.slot(o), id, timeline_.classes()[id]);
+    if (step == Timeline::Step::complete) {
+      alive = complete(o, meter);
+    } else {
+      pass();
     }
-    if (step == Timeline::Step::complete) alive = complete(o, meter);
     if (meter.spent()) return false;
     ++position_;
     if (at >= deepest_) reach(at, alive);
@@ -110,11 +114,32 @@ class DepthFirst {
         {.noticed = timeline_.noticed_after(op.to, now), .timeline = &timeline_, .demand = &demand_}, meter);
     if (frontier_.has_left_out_moves()) {
       frontier_.hold(before.node);  // The frontier still holds it as its last one.
-      stack_.push_back({position_, {before}, stage + 1});
+      const std::size_t rank = position_ - std::min<std::size_t>(position_, 2 * std::size_t{timeline_.slots()});
+      const auto below = std::find_if(stack_.rbegin(), stack_.rend(), [&](const Batch& b) { return b.rank <= rank; });
+      stack_.insert(below.base(), {position_, rank, {before}, stage + 1});
       ++waiting_;
       bound_stack();
     }
     return alive;
+  }
+
+  // Applies the next event without a move. REQUIRES: it is no completion, or the frontier has no configuration.
+  void pass() {
+    const auto [o, step] = timeline_[position_];
+    const RegisterOperation& op = timeline_.operation(o);
+    const Slot slot = timeline_.slot(o);
+    switch (step) {
+      case Timeline::Step::invoke: frontier_.invoke(slot, o, op); break;
+      case Timeline::Step::complete:
+        frontier_.redo_complete(slot);
+        demand_.complete(op);
+        break;
+      case Timeline::Step::join: {
+        const ClassId id = timeline_.class_of(o);
+        frontier_.join(slot, id, timeline_.classes()[id]);
+        break;
+      }
+    }
   }
 
   void reach(std::size_t at, bool alive) {
@@ -135,7 +160,7 @@ class DepthFirst {
       if (!meter.may_hold(frontier_.configurations().size() * (sizeof(Config) + 16))) return false;
       auto rest = frontier_.shed(meter);
       waiting_ += rest.size();
-      stack_.push_back({position_, std::move(rest)});
+      stack_.push_back({position_, position_, std::move(rest)});
       bound_stack();
     }
     remember(dead);
@@ -163,14 +188,19 @@ class DepthFirst {
     }
   }
 
-  // Returns how many events it went back.
+  // Returns how many events it went back. A later stage may lie ahead instead.
   std::uint64_t back(Meter& meter) {
     if (stack_.empty()) {
       state_ = forgot_ ? State::stuck : State::invalid;
       return 0;
     }
     Batch& batch = stack_.back();
-    const std::uint64_t distance = position_ - batch.position;
+    const std::uint64_t distance = position_ - std::min(position_, batch.position);
+    frontier_.restore({});
+    for (; position_ < batch.position; ++position_) {
+      pass();
+      meter.tick();
+    }
     while (position_ > batch.position) {
       undo();
       meter.tick();
@@ -182,7 +212,7 @@ class DepthFirst {
     stage_ = batch.stage;
     if (batch.configs.empty()) stack_.pop_back();
     frontier_.restore(std::move(next));
-    if (stage_ > 0) return distance - 1;  // It is remembered already, and has not died yet.
+    if (stage_ > 0) return distance;  // It is remembered already, and has not died yet.
     Dead& dead = dead_[position_ % remembered];
     if (dead.position == position_ && !dead.configs.empty()) frontier_.drop_imitators(dead.configs, meter);
     remember(dead);

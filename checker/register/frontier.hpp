@@ -108,6 +108,7 @@ class Frontier {
   void undo_complete(Slot slot, std::uint32_t operation, const RegisterOperation& op) {
     setting_.window.add(slot, operation, op);
   }
+  void redo_complete(Slot slot) { setting_.window.remove(slot); }
   void undo_join(Slot slot, std::uint32_t operation, const RegisterOperation& op, ClassId id) {
     --setting_.capacity[id];
     setting_.window.add(slot, operation, op);

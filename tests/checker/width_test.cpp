@@ -66,7 +66,6 @@ TEST(Width, DoesNotChangeTheAnswer) {
     Rng rng(seed);
     const CasRegister model;
     const ModelRules rules{.model = CasRegister::name,
-                           .catalogued = true,
                            .functions = CasRegister::functions(),
                            .observer = [&](const Call& call) { return model.observer(call); }};
     const History history = tiny_history("cas-register", rng);

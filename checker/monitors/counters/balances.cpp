@@ -81,6 +81,7 @@ class BalanceSearch {
   struct Free {
     std::uint32_t item;
     std::int64_t least, most;
+    Slots twins;  // It and those of the same amount that return before it, which are placed first.
   };
 
   [[nodiscard]] std::int64_t number(std::uint32_t item) const { return problem_.numbers[item]; }
@@ -223,14 +224,23 @@ class BalanceSearch {
 
   // --- to the sum that a read shows --------------------------------------------------------------------------------
 
+  // `without` is due, so it goes before every other change of its amount.
+  void collect_free(const BalanceWay& way, std::uint32_t without) {
+    const std::int64_t due_amount = without == none || problem_.reads[without] ? 0 : number(without);
+    free_.assign(1, {none, 0, 0, 0});
+    for (const std::uint32_t change : now_.changes) {
+      const std::int64_t amount = number(change);
+      if (amount == due_amount || (way.placed & bit(change)) != 0) continue;
+      const auto twin =
+          std::find_if(free_.rbegin(), free_.rend() - 1, [&](const Free& one) { return number(one.item) == amount; });
+      free_.push_back({change, free_.back().least + std::min<std::int64_t>(amount, 0),
+                       free_.back().most + std::max<std::int64_t>(amount, 0), twin->twins | bit(change)});
+    }
+  }
+
   // Some ways there that do not place `without`.
   void reach(const BalanceWay& from, std::uint32_t read, std::uint32_t without, BalanceWays& there) {
-    free_.assign(1, {none, 0, 0});
-    for (const std::uint32_t change : now_.changes) {
-      if (change == without || (from.placed & bit(change)) != 0) continue;
-      free_.push_back({change, free_.back().least + std::min<std::int64_t>(number(change), 0),
-                       free_.back().most + std::max<std::int64_t>(number(change), 0)});
-    }
+    collect_free(from, without);
     const std::size_t before = there.size();
     // Where the read can wait, and a way can come back to its sum, it is not worth a change that never returned.
     if (without != none && falls_ && effort_.thrifty) return use_lost(from, number(read), 0, 0, there);
@@ -289,9 +299,11 @@ class BalanceSearch {
     --tries_left_;
     pulse_.beat();
     if (rest != 0) {
-      const std::uint32_t latest = free_[count].item;
+      const Free latest = free_[count];
       choose(from, count - 1, rest, chosen, there);
-      return choose(from, count - 1, rest - number(latest), chosen | bit(latest), there);
+      if ((chosen & latest.twins) != 0) return;
+      const std::int64_t added = number(latest.item) * std::popcount(latest.twins);
+      return choose(from, count - 1, rest - added, chosen | latest.twins, there);
     }
     --choices_left_;
     BalanceWay& way = there.emplace_back(from);

@@ -42,5 +42,16 @@ TEST(CounterMonitor, FindsAnOrderThatReplaysAmongThirtyClients) {
   }
 }
 
+TEST(CounterMonitor, FindsAnOrderAmongFiftyClientsWhoseReadsPinMostSums) {
+  std::ostringstream text;
+  bench::ClosedLoop(Balance{1, 0.5}, 5000, 50, 1, 0).write(text);
+  const History history = read_history(text.str()).value().history;
+  const CheckOptions options{.memory_limit = 64 << 20, .certify = true};
+  const Verdict verdict = check(history, "counter", options).value();
+  ASSERT_EQ(verdict.kind, VerdictKind::valid);
+  EXPECT_EQ(verdict.engine, "counter");
+  EXPECT_EQ(verify(history, verdict, options, {}).value().outcome, Verification::Outcome::confirmed);
+}
+
 }  // namespace
 }  // namespace faultline

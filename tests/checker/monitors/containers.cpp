@@ -389,11 +389,9 @@ History by_construction(const Kind& kind, const Recipe& recipe) { return Simulat
 
 Items items_of(const Kind& kind, const History& history) {
   return with(kind, [&](const auto& model) {
-    const ModelRules rules{.model = model.name,
-                           .catalogued = true,
-                           .functions = model.functions(),
-                           .accepts = {},
-                           .observer = [&](const Call& call) { return model.observer(call); }};
+    const ModelRules rules{.model = model.name, .functions = model.functions(), .observer = [&](const Call& call) {
+                             return model.observer(call);
+                           }};
     auto prepared = prepare(history, rules, {});
     FL_ASSERT(prepared.ok() && prepared.value().keys.size() == 1);
     return std::move(prepared.value().keys[0].items);

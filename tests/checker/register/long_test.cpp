@@ -121,6 +121,18 @@ TEST(LongHistoryAlone, WithFewValuesAndManyTimeoutsTakesAFewStepsForEachOperatio
   }
 }
 
+TEST(LongHistoryAlone, WithManyClientsAndFewTimeoutsDoesNotRunOutOfThem) {
+  constexpr std::size_t operations = 20'000;
+  for (const std::uint64_t seed : {1U, 2U, 3U}) {
+    const RegisterProblem problem = problem_of(
+        {.operations = operations, .clients = 20, .mix = Mix::cas, .values = Values::few, .info = 0.01, .seed = seed});
+    const SearchResult result = search_register(problem, {});
+    ASSERT_EQ(result.kind, VerdictKind::valid);
+    EXPECT_EQ(oracle::check_order(problem, result.order, true), "");
+    EXPECT_LT(result.cost.configurations, 15 * operations) << seed;
+  }
+}
+
 TEST(LongHistoryAlone, WithHundredsOfClientsNeedsNoMaximum) {
   expect_valid({.operations = 3'000, .clients = 250});
   expect_valid({.operations = 3'000, .clients = 400});
