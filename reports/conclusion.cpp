@@ -1,6 +1,7 @@
 #include "conclusion.hpp"
 
 #include "properties/property_list.hpp"
+#include "run/run_account.hpp"
 #include "story.hpp"
 
 namespace faultline {
@@ -10,8 +11,13 @@ Conclusion::Conclusion(const ReportInput& concluded, reports::Commands shown)
       findings(reports::findings(input)),
       checks(reports::run_properties(input, findings)),
       headline(faultline::headline(input)),
-      sentence(reports::first_sentence(input, findings)),
+      sentence(reports::first_sentence(*this)),
       commands(std::move(shown)) {}
+
+const reports::RunAccount& Conclusion::account() const {
+  if (!known_account) known_account = std::make_shared<const reports::RunAccount>(reports::run_account(*input.history));
+  return *known_account;
+}
 
 std::string contradiction(const ReportInput& input) { return Conclusion(input).sentence; }
 RunOutcome outcome_of(const ReportInput& input) { return outcome_of(Conclusion(input)); }

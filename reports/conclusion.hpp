@@ -1,12 +1,18 @@
 // Conclusion: what a ReportInput amounts to. It is derived once, and every format renders that one value. Pure.
 #pragma once
 
+#include <memory>
+
 #include <faultline/report.hpp>
 
 #include "commands.hpp"
 #include "reports/outcome.hpp"
 
 namespace faultline {
+
+namespace reports {
+struct RunAccount;
+}
 
 struct Conclusion {
   // REQUIRES: the input outlives it, and does not change meanwhile.
@@ -16,9 +22,13 @@ struct Conclusion {
   // NOLINTNEXTLINE(google-explicit-constructor): Most parts of a report need only the input.
   operator const ReportInput&() const { return input; }
 
+  // It takes a pass over the history, so it is made once, and only if a format asks for it.
+  [[nodiscard]] const reports::RunAccount& account() const;
+
   const ReportInput& input;
-  const std::vector<Finding> findings;  // see reports::findings()
-  const std::vector<Property> checks;   // empty unless it is of a live run
+  mutable std::shared_ptr<const reports::RunAccount> known_account;  // The sentence may need it.
+  const std::vector<Finding> findings;                               // see reports::findings()
+  const std::vector<Property> checks;                                // empty unless it is of a live run
   const std::string headline, sentence;
   const reports::Commands commands;
 };

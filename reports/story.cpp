@@ -7,6 +7,7 @@
 
 #include "checker/consistency.hpp"
 #include "checker/verdict_worth.hpp"
+#include "conclusion.hpp"
 #include "finding_title.hpp"
 #include "history/base/phrases.hpp"
 #include "history/finding_classes.hpp"
@@ -66,9 +67,10 @@ std::uint64_t faults_with_effect(const ReportInput& input, const RunAccount& acc
   return static_cast<std::uint64_t>(std::ranges::count_if(account.faults, has_struck));
 }
 
-std::string valid_sentence(const ReportInput& input) {
+std::string valid_sentence(const Conclusion& conclusion) {
+  const ReportInput& input = conclusion.input;
   if (has_no_clients(input)) return "No invariant was violated.";
-  const RunAccount account = run_account(*input.history);
+  const RunAccount& account = conclusion.account();
   const std::uint64_t faults = faults_with_effect(input, account);
   std::string text = "No wrong answer in " + counted(input.history->operation_count(), "operation");
   // The sentence of a deployment has its own count of keys.
@@ -117,8 +119,9 @@ std::string invalid_sentence(const std::vector<Finding>& found) {
                                                          : found.front().sentence;
 }
 
-std::string judged_sentence(const ReportInput& input, const std::vector<Finding>& found) {
-  if (is_wrong(input)) return invalid_sentence(found);
+std::string judged_sentence(const Conclusion& conclusion) {
+  const ReportInput& input = conclusion.input;
+  if (is_wrong(input)) return invalid_sentence(conclusion.findings);
   if (std::string unmet = unmet_sentence(input); !unmet.empty()) return unmet;
   if (const auto open = undecided_properties(input); !open.empty() && input.verdict->kind == VerdictKind::valid) {
     const Property& first = open.front();
@@ -126,7 +129,7 @@ std::string judged_sentence(const ReportInput& input, const std::vector<Finding>
         "There is no finding, but “{}” was not tested: {}.", outside(first.claim),
         without_full_stop(spoken(first.doubt.empty() ? first.lack + remedy_text(first.remedy) : first.doubt)));
   }
-  return input.verdict->kind == VerdictKind::valid ? valid_sentence(input) : unknown_sentence(input);
+  return input.verdict->kind == VerdictKind::valid ? valid_sentence(conclusion) : unknown_sentence(input);
 }
 
 std::string interrupted_sentence(const ReportInput& input, const std::vector<Finding>& found) {
@@ -429,17 +432,18 @@ std::string headline(const ReportInput& input) {
   FL_ASSERT(false && "unknown verdict");
 }
 
-std::string reports::first_sentence(const ReportInput& input, const std::vector<Finding>& found) {
+std::string reports::first_sentence(const Conclusion& conclusion) {
+  const ReportInput& input = conclusion.input;
   const std::string recorded = counted(input.history->operation_count(), "operation");
   if (broke(input)) {
     return fmt::format("The run broke before it could be checked: {}. {} {} recorded.",
                        without_full_stop(spoken(input.failure)), recorded,
                        input.history->operation_count() == 1 ? "was" : "were");
   }
-  if (input.ending == Ending::interrupted) return interrupted_sentence(input, found);
+  if (input.ending == Ending::interrupted) return interrupted_sentence(input, conclusion.findings);
   if (unchecked(input))
     return "The verdict is still open: " + recorded + " recorded so far, and they have not been checked yet.";
-  return judged_sentence(input, found);
+  return judged_sentence(conclusion);
 }
 
 }  // namespace faultline

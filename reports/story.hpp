@@ -12,6 +12,10 @@
 
 #include "reports/causes.hpp"
 
+namespace faultline {
+struct Conclusion;
+}
+
 namespace faultline::reports {
 
 enum class Tone : std::uint8_t { good, bad, unknown, broken };
@@ -26,7 +30,7 @@ const Finding* leading_node_finding(const ReportInput& input);
 // "✗ Node crashed". REQUIRES: it is of the nodes.
 std::string node_headline(const Finding& finding);
 // What follows the headline. `found` are its findings().
-std::string first_sentence(const ReportInput& input, const std::vector<Finding>& found);
+std::string first_sentence(const Conclusion& conclusion);
 // The headline of any of findings(), whichever of them leads.
 std::string headline_of(const ReportInput& input, const Finding& finding);
 // "Log of n2". REQUIRES: it is of the nodes.

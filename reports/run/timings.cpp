@@ -56,8 +56,7 @@ void Timings::add(const Timings& more) {
   for (const auto& [microseconds, count] : more.latencies) latencies[microseconds] += count;
 }
 
-Timings timings_of(const History& history) {
-  const RunAccount account = run_account(history);
+Timings timings_of(const History& history, const RunAccount& account) {
   Timings timings;
   for (const FaultAccount& fault : account.faults) {
     if (fault.has_failed_over && fault.failover) timings.failovers.push_back(*fault.failover);

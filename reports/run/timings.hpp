@@ -30,6 +30,7 @@ void list_fields(auto& io, Timings& timings) {
   io("latencies_us", timings.latencies);
 }
 
-Timings timings_of(const History& history);
+struct RunAccount;
+Timings timings_of(const History& history, const RunAccount& account);
 
 }  // namespace faultline::reports

@@ -57,7 +57,7 @@ class RunPage {
   explicit RunPage(const Conclusion& conclusion)
       : conclusion_(conclusion),
         input_(conclusion.input),
-        account_(run_account(*input_.history)),
+        account_(conclusion.account()),
         chart_(run_chart(conclusion, account_)),
         commands_(commands_from_page(input_)),
         has_members_(!member_notes(*input_.history).empty()),
@@ -194,7 +194,7 @@ class RunPage {
 
   const Conclusion& conclusion_;
   const ReportInput& input_;
-  RunAccount account_;
+  const RunAccount& account_;
   std::optional<RunChart> chart_;
   Commands commands_;
   bool has_members_, has_finding_;

@@ -143,7 +143,7 @@ std::string render_report_json(const Conclusion& conclusion) {
             {"coverage", coverage_json(coverage(history))},
             {"operations", latencies_json(history)},
             {"fault_bands", json_list(fault_bands(history), std::bind_front(band_json, std::cref(history)), most)},
-            {"outages", json_list(run_account(history).outages, outage_json, most_outages)}};
+            {"outages", json_list(conclusion.account().outages, outage_json, most_outages)}};
   json.update(nodes_json(input));
   json.update({{"pictures", Json::array()}, {"artefacts", Json::array()}});
   for (const auto& [cause, picture] : pictures_of_findings(conclusion))

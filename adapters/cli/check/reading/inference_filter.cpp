@@ -1,5 +1,6 @@
 #include "inference_filter.hpp"
 
+#include <functional>
 #include <memory>
 #include <optional>
 
@@ -21,12 +22,13 @@ bool suits_model(Inference inference, const std::string& model, const std::strin
 }
 
 // A program gets the history as it was recorded, except where its declaration shows that it could not use that.
-bool suits_program(Inference inference, const ProgramAbilities& program) {
+// `program` starts it, so it is called only where the declaration matters.
+bool suits_program(Inference inference, const std::function<const ProgramAbilities&()>& program) {
   if (inference == Inference::etcd_details) return true;
-  if (inference == Inference::keys) return program.is_keyed;
-  if (inference == Inference::drains) return program.has_operations && !program.has_drain;
+  if (inference == Inference::keys) return program().is_keyed;
+  if (inference == Inference::drains) return program().has_operations && !program().has_drain;
   // A step is not given the other fields of an event.
-  return inference == Inference::misplaced_field && program.has_step;
+  return inference == Inference::misplaced_field && program().has_step;
 }
 
 }  // namespace
@@ -35,12 +37,14 @@ InferenceFilter inferences_for(const std::string& model, const std::string& leve
                                Duration time_limit) {
   if (program.empty()) return [model, level](Inference inference) { return suits_model(inference, model, level); };
   return [program, time_limit, known = std::make_shared<std::optional<ProgramAbilities>>()](Inference inference) {
-    if (!*known) {
-      // A program that does not start is reported by the check.
-      const auto asked = model::abilities(program, time_limit);
-      *known = asked ? asked.value() : ProgramAbilities();
-    }
-    return suits_program(inference, **known);
+    return suits_program(inference, [&]() -> const ProgramAbilities& {
+      if (!*known) {
+        // A program that does not start is reported by the check.
+        const auto asked = model::abilities(program, time_limit);
+        *known = asked ? asked.value() : ProgramAbilities();
+      }
+      return **known;
+    });
   };
 }
 
