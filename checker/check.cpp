@@ -15,7 +15,6 @@
 
 #include "checker/consistency.hpp"
 #include "cumulative/cumulative.hpp"
-#include "custom.hpp"
 #include "engines.hpp"
 #include "explain/explain.hpp"
 #include "explain/time_limit.hpp"
@@ -42,22 +41,6 @@ constexpr std::size_t most_explained = 5;  // anomalies; a sixth would not be re
 constexpr std::string_view interrupted = "interrupted";
 constexpr std::string_view not_judged = "another key is already invalid";
 constexpr std::string_view out_of_memory = "the process ran out of memory";  // though no limit was reached
-
-// A model of one's own as the brute force of explanations sees it.
-struct SpaceModel {
-  using State = StateId;
-  std::shared_ptr<Space> space;
-
-  [[nodiscard]] State init() const { return space->initial(); }
-  [[nodiscard]] std::optional<State> step(State state, const Call& call) const {
-    const StateId next = space->step(state, call);
-    return next == refused ? std::nullopt : std::optional(next);
-  }
-  [[nodiscard]] bool equal(State a, State b) const { return a == b; }
-  [[nodiscard]] std::string describe(State state) const { return space->describe(state); }
-  [[nodiscard]] std::string explain(State state, const Call& call) const { return space->explain(state, call); }
-  [[nodiscard]] bool observer(const Call& call) const { return space->observer(call); }
-};
 
 // All of them are in a complete order.
 template <class Operations>
@@ -549,8 +532,8 @@ Result<Verdict> check_fitted(const History& history, const AnyModel& model, cons
   if (const PlainModel* cumulative = as_cumulative(model)) {
     view.keeps_changes = true;
     view.search_until = [cumulative](const Items& items, std::uint64_t max_steps, const Stop& stop) {
-      // The core is long, so a built-in model gets as many steps as the verifier has. Those of a program cost more.
-      const std::uint64_t steps = cumulative->name == program_model ? max_steps : VerifyOptions().max_steps;
+      // The core is long, so a built-in model gets as many steps as the verifier has. Those of another may cost more.
+      const std::uint64_t steps = is_own_model(cumulative->name) ? max_steps : VerifyOptions().max_steps;
       return sweep(*cumulative, items, steps, stop);
     };
   }
@@ -623,18 +606,6 @@ Result<Verdict> check(const History& history, const AnyModel& given, const Check
   auto verdict = search(history, options);
   if (verdict) add_recording_hint(history, search, with_explaining_deadline(options, verdict.value()), verdict.value());
   return verdict;
-}
-
-Result<Verdict> search_custom(const History& history, const CustomModel& model, const CheckOptions& options) {
-  auto engine = make_engine(model.make_space, options.engine);
-  if (!engine) return engine.error();
-  const std::shared_ptr<Space> space = model.make_space();
-  const ModelRules rules{.model = model.name, .accepts = model.accepts, .observer = [space](const Call& call) {
-                           return space->observer(call);
-                         }};
-  ModelView view = view_of(SpaceModel{space}, model.name, options.initial);
-  return Check(history, rules, std::move(view), at_first(SpaceModel{space}), std::move(engine).value(), {}, options)
-      .run();
 }
 
 }  // namespace faultline

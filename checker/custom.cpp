@@ -8,20 +8,17 @@
 #include <algorithm>
 #include <array>
 
+#include "cumulative/cumulative.hpp"
+#include "engines.hpp"
 #include "history/read/recording/null_argument.hpp"
 #include "input_error.hpp"
 #include "models/plain.hpp"
 #include "parallel.hpp"
 #include "proof/digest.hpp"
 #include "proof/given_model.hpp"
-#include "recording_hints.hpp"
 
 namespace faultline {
 namespace {
-
-// Searches, explanations and the verifier take short cuts for the names of the catalogue. A user's "counter" may be
-// something else, so they see every model of one's own under this name.
-constexpr std::string_view neutral_model_name = "custom";
 
 // Some recorders give the argument of a write only in its completion. For any other function that value is a result,
 // and so it is for these if a completion ever differs from the argument of its invocation.
@@ -37,7 +34,28 @@ bool has_arguments_in_completions(const History& history, FunctionId f) {
   return true;
 }
 
-// A model of one's own as the verifier takes it. A state is a number of the space, which lets go of those that nobody
+// A user's `cas` may also name a key.
+bool takes_pairs(const History& history, FunctionId f) {
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    if (history.operation_function(o) != f) continue;
+    const Value input = history.copy_of_value(history.invoked(o));
+    if (!input.is_null() && !input.is_pair()) return false;
+  }
+  return true;
+}
+
+// What a function of the history means to a model of one's own, which does not say. It points into the history.
+FunctionSpec custom_function(const History& history, FunctionId f) {
+  const std::string_view name = history.functions()[f];
+  return {.f = name,
+          .argument = has_arguments_in_completions(history, f) ? Argument::restated : Argument::asked,
+          .input = name == "cas" && takes_pairs(history, f) ? Shape::pair : Shape::anything,
+          .returns = true,
+          .reads = name == "read" || name == "get"};
+}
+
+// A model of one's own as explanations and the verifier take it. The searches have spaces of their own.
+// A state is a number of the space, which lets go of those that nobody
 // holds any more: replaying a long order would otherwise keep every state, and compare each with all others.
 class SpaceRules final : public PlainModel::Rules {
  public:
@@ -95,7 +113,7 @@ class SpaceRules final : public PlainModel::Rules {
 };
 
 GivenModel as_given_model(const CustomModel& model, const History& history) {
-  return {.model = PlainModel(neutral_model_name, std::make_shared<const SpaceRules>(model, history))};
+  return {.model = PlainModel(custom_model_name, std::make_shared<const SpaceRules>(model, history))};
 }
 
 Result<void> refuse_unknown_functions(const History& history, const CustomModel& model) {
@@ -134,26 +152,7 @@ Value initial_value_of(const M& model) {
   }
 }
 
-// A user's `cas` may also name a key.
-bool takes_pairs(const History& history, FunctionId f) {
-  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
-    if (history.operation_function(o) != f) continue;
-    const Value input = history.copy_of_value(history.invoked(o));
-    if (!input.is_null() && !input.is_pair()) return false;
-  }
-  return true;
-}
-
 }  // namespace
-
-FunctionSpec custom_function(const History& history, FunctionId f) {
-  const std::string_view name = history.functions()[f];
-  return {.f = name,
-          .argument = has_arguments_in_completions(history, f) ? Argument::restated : Argument::asked,
-          .input = name == "cas" && takes_pairs(history, f) ? Shape::pair : Shape::anything,
-          .returns = true,
-          .reads = name == "read" || name == "get"};
-}
 
 CheckOptions options_of(const AnyModel& model, CheckOptions options) {
   if (std::holds_alternative<PlainModel>(model)) return options;
@@ -172,14 +171,12 @@ Result<Verdict> detail::check_model(const History& history, const CustomModel& m
 
 Result<Verdict> check(const History& history, const CustomModel& model, const CheckOptions& options) {
   if (auto known = refuse_unknown_functions(history, model); !known) return known.error();
-  const CustomModel neutral{.name = std::string(neutral_model_name), .accepts = {}, .make_space = model.make_space};
-  const Checker search = [&](const History& events, const CheckOptions& how) {
-    return search_custom(events, neutral, how);
-  };
-  const CheckOptions timed = with_clock(options);
-  auto verdict = search(history, timed);
+  auto engine = make_engine(model.make_space, options.engine);
+  if (!engine) return engine.error();
+  GivenModel given = as_given_model(model, history);
+  given.search = std::move(engine).value();
+  auto verdict = check_with(given, history, with_clock(options));
   if (!verdict) return verdict;
-  add_timeout_hint(history, search, timed, verdict.value());
   verdict.value().model = model.name;
   verdict.value().custom_model = std::make_shared<const CustomModel>(model);
   return verdict;
@@ -188,7 +185,7 @@ Result<Verdict> check(const History& history, const CustomModel& model, const Ch
 Result<Verification> verify_custom(const History& history, const Verdict& verdict, const CheckOptions& reached_with,
                                    const VerifyOptions& options) {
   Verdict neutral = verdict;
-  neutral.model = neutral_model_name;
+  neutral.model = custom_model_name;
   return verify_with(as_given_model(*verdict.custom_model, history), history, neutral, reached_with, options);
 }
 
@@ -199,7 +196,7 @@ Result<Verification> verify(const CustomModel& model, const History& history, co
                                         escape_controls(certificate.model), model.name));
   }
   Certificate neutral = certificate;
-  neutral.model = neutral_model_name;
+  neutral.model = custom_model_name;
   // A digest that does not fit stays, so that the verifier rejects it.
   if (certificate.claim_digest == claim_digest_of(certificate)) neutral.claim_digest = claim_digest_of(neutral);
   return verify_with(as_given_model(model, history), history, neutral, options);

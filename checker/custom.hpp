@@ -7,12 +7,6 @@
 
 namespace faultline {
 
-// What a function of the history means to a model of one's own, which does not say. It points into the history.
-FunctionSpec custom_function(const History& history, FunctionId f);
-
-// The search of check(). It takes the name of the model for one of the catalogue.
-Result<Verdict> search_custom(const History& history, const CustomModel& model, const CheckOptions& options);
-
 // As verify(). REQUIRES: verdict.custom_model.
 Result<Verification> verify_custom(const History& history, const Verdict& verdict, const CheckOptions& reached_with,
                                    const VerifyOptions& options);

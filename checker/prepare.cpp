@@ -12,7 +12,6 @@
 #include <set>
 
 #include "cumulative/cumulative.hpp"
-#include "custom.hpp"
 #include "history/read/mapping/inferences.hpp"
 #include "input_error.hpp"
 #include "models/concrete.hpp"
@@ -99,8 +98,8 @@ Result<Preparation> Preparation::make(const History& history, const ModelRules& 
     made.unfinished_ = stopped_by_memory;
     return made;
   }
-  if (rules.catalogued && rules.model == Set::name) made.set_answers_ = SetAnswers(history);
-  if (rules.catalogued && rules.model == Kv::name) made.deleted_ = deleted_text(history);
+  if (rules.model == Set::name) made.set_answers_ = SetAnswers(history);
+  if (rules.model == Kv::name) made.deleted_ = deleted_text(history);
   made.fetches_ = rules.model == counter_with_total_model && options.returns == Returns::previous;
   made.sort_by_key(budget);
   if (auto judged = made.judge_all(budget); !judged) return judged.error();
@@ -159,17 +158,12 @@ Result<void> Preparation::judge_all(const Budget& budget) {
 // The function's rules; an error if the model does not know it.
 Result<void> Preparation::learn(FunctionId id, EventIndex invoked) {
   const std::string& f = history_->functions()[id];
-  if (const FunctionSpec* found = find_function(rules_->functions, f)) {
-    specs_[id] = *found;
-  } else if (rules_->catalogued) {
+  const FunctionSpec* found = find_function(rules_->functions, f);
+  if (found == nullptr) {
     const Error unknown = unknown_function(rules_->model, f, {});
     return input_error(*history_, invoked, unknown.message, unknown.remedy);
-  } else if (rules_->accepts && !rules_->accepts(f)) {
-    return input_error(*history_, invoked,
-                       fmt::format("model {} does not support {}", rules_->model, escape_controls(f)));
-  } else {
-    specs_[id] = custom_function(*history_, id);
   }
+  specs_[id] = *found;
   return {};
 }
 
@@ -392,7 +386,7 @@ Call Preparation::spelled_out(Call call, OperationIndex o, const FunctionSpec& s
 
 // A ttl needs a kv, the times of events, and operations that an end in between cannot make ambiguous.
 Result<void> Preparation::look_for_lifetimes() {
-  if (rules_->model != Kv::name || !rules_->catalogued) return {};
+  if (rules_->model != Kv::name) return {};
   const auto ttl = [&](OperationIndex o) -> const Value& { return history_->operation_extra(o, "ttl"); };
   const auto count = static_cast<OperationIndex>(history_->operation_count());
   for (OperationIndex o = 0; o < count; ++o) {
@@ -475,7 +469,6 @@ Result<Prepared> prepare(const History& history, const ModelRules& rules, const 
 
 ModelRules rules_of(const AnyModel& model) {
   return {.model = with_concrete(model, [](const auto& concrete) { return std::string_view(concrete.name); }),
-          .catalogued = true,
           .functions = known_functions(model),
           .observer = [&model](const Call& call) { return observes(model, call); }};
 }

@@ -24,13 +24,11 @@ namespace faultline {
 // What prepare must know of a model.
 struct ModelRules {
   std::string_view model;
-  bool catalogued = false;                          // `functions` is all it knows, and other models may know more
-  std::span<const FunctionSpec> functions;          // of a model of one's own: may be empty
-  std::function<bool(std::string_view f)> accepts;  // of a model of one's own; empty: everything
-  std::function<bool(const Call& call)> observer;   // never changes the state; empty: unknown
+  std::span<const FunctionSpec> functions;
+  std::function<bool(const Call& call)> observer;  // never changes the state; empty: unknown
 };
 
-// Of a model of the catalogue, which must outlive them.
+// The model must outlive them.
 ModelRules rules_of(const AnyModel& model);
 
 class Preparation {

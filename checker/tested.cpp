@@ -32,17 +32,18 @@ constexpr std::array<std::string_view, 9> changing{"write", "put",     "append",
                                                    "dec",   "enqueue", "push",   "grant"};
 
 Role role_of(std::string_view f, const ModelRules& rules, const CheckOptions& options, bool has_answers) {
+  // A model of the C++ library is only a step function, and so declares nothing about its operations.
+  const FunctionSpec* spec = rules.model == custom_model_name ? nullptr : find_function(rules.functions, f);
   // These models say themselves what their operations are for, whatever the names suggest.
-  if (const FunctionSpec* declared = is_cumulative(rules.model) ? find_function(rules.functions, f) : nullptr) {
-    if (declared->reads) return Role::asks;
-    return declared->returns ? Role::both : Role::changes;
+  if (spec != nullptr && is_cumulative(rules.model)) {
+    if (spec->reads) return Role::asks;
+    return spec->returns ? Role::both : Role::changes;
   }
   if (among(asking, f)) return Role::asks;
   if (f == "release" && rules.model == "fencing") return Role::changes;  // anybody may, at any time
   if (among(conditional, f)) return Role::both;
   if (options.returns == Returns::previous || has_answers) return Role::perhaps_both;
   if (among(changing, f)) return Role::changes;
-  const FunctionSpec* spec = find_function(rules.functions, f);
   if (spec == nullptr) return Role::perhaps_both;
   return spec->returns ? Role::both : Role::changes;
 }
@@ -244,7 +245,7 @@ std::string why_untested(const History& history, const Preparation& keys, const 
   std::vector<Role> roles;
   for (const std::string& f : history.functions())
     roles.push_back(role_of(f, rules, options, keys.has_answered_changes()));
-  Trial trial(history, keys, roles, at_first, rules.model == program_model || !rules.catalogued);
+  Trial trial(history, keys, roles, at_first, is_own_model(rules.model));
   if (trial.shows_something()) return {};
   return "Nothing was tested: " + what_is_missing(history, roles, trial) + ".";
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "cumulative/cumulative.hpp"
 #include "custom.hpp"
 #include "models/plain.hpp"
 #include "parallel.hpp"
@@ -57,7 +58,9 @@ Result<void> confirm_verdict(const History& history, const CheckOptions& options
       return Error::environment(
           fmt::format("the verdict '{}' is withdrawn, because its certificate failed verification: {}",
                       to_string(verdict.kind), reason),
-          "this is a bug in the checker; keep the history and report it");
+          verdict.model == program_model || verdict.custom_model
+              ? "a model must give equal answers to equal calls; if yours does, keep the history and report this bug"
+              : "this is a bug in the checker; keep the history and report it");
     case Verification::Outcome::not_confirmed: break;
   }
   if (verdict.kind == VerdictKind::valid) {

@@ -63,6 +63,7 @@ struct ForkedChild {
             "changing to its working directory: ");
     reset_signals();
     wait_at_gate();
+    if (command.function) call_function();
     if (!command.inherits_descriptors) mark_close_on_exec();
     require(command.before_exec == nullptr || command.before_exec(before_exec_descriptor) == 0,
             "being put under supervision: ");
@@ -87,6 +88,15 @@ struct ForkedChild {
     ssize_t count = 0;
     while ((count = ::read(gate, &go, 1)) < 0 && errno == EINTR) continue;
     if (count != 1) ::_exit(cannot_execute);
+  }
+
+  // No exception may reach the stack that was copied from the parent.
+  [[noreturn]] void call_function() const noexcept {
+    ::close(gate);
+#ifdef __linux__
+    ::closefrom(3);
+#endif
+    ::_exit(command.function());
   }
 
   static void mark_close_on_exec() {

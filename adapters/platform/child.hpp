@@ -12,6 +12,7 @@
 
 #include <csignal>
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -35,6 +36,9 @@ struct ChildCommand {
   std::filesystem::path directory = {};      // empty: that of this process
   int input = -1, output = -1, errors = -1;  // -1: /dev/null
   Group group = Group::session;
+  // If it is set, the child calls it instead of executing a program, with only the standard streams open, and exits with its
+  // result. It may allocate memory, but must take no lock that another thread could have held at the fork.
+  std::function<int()> function = {};
 
   // The rest works only on Linux.
   int death_signal = SIGKILL;  // 0: it outlives this process

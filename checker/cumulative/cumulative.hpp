@@ -6,6 +6,7 @@
 //   counter-with-total  add n · inc [n] · dec [n] → the total after it · fetch_add [n] · fetch_sub [n] → the total before
 //                       it · read → the total; 64 bits, wrapping around
 //   program             whatever a model program says, see program/program.hpp
+//   custom              whatever a C++ model of one's own says, see custom.hpp
 //
 // A counterexample of such a model has to hold all changes before the violation. Relaxing them would not shorten it, and
 // would make it exponentially harder to confirm, so only reads are left out, and proof/sweep.hpp confirms the long core.
@@ -24,11 +25,15 @@ namespace faultline {
 inline constexpr std::string_view versioned_kv_model = "versioned-kv";
 inline constexpr std::string_view counter_with_total_model = "counter-with-total";
 inline constexpr std::string_view program_model = "program";
+// Searches, explanations and the verifier take short cuts for the names of the catalogue. A user's "counter" may be
+// something else, so they see every C++ model of one's own under this name.
+inline constexpr std::string_view custom_model_name = "custom";
 // The ones that make_model() knows beside model_names().
 inline constexpr std::array<std::string_view, 2> cumulative_models{versioned_kv_model, counter_with_total_model};
 
+constexpr bool is_own_model(std::string_view model) { return model == program_model || model == custom_model_name; }
 constexpr bool is_cumulative(std::string_view model) {
-  return model == versioned_kv_model || model == counter_with_total_model || model == program_model;
+  return model == versioned_kv_model || model == counter_with_total_model || is_own_model(model);
 }
 // The model if it is a cumulative one, else null.
 inline const PlainModel* as_cumulative(const AnyModel& model) {

@@ -97,6 +97,7 @@ class Explainer {
     prefix_known_ = true;
     prefix_ = std::move(order);
     states_ = model_.states(core_.items, prefix_);
+    after_prefix_ = model_.after(core_.items, prefix_);
     anomaly_.prefix.clear();
     for (std::size_t i = 0; i < prefix_.size(); ++i) {
       if (const auto value = long_value_after(i + 1)) states_[i + 1] = shown(*value, difference_);
@@ -228,7 +229,7 @@ class Explainer {
   [[nodiscard]] bool would_not_match(const Item& item) const {
     if (!is_register() || item.call.f != "cas") return false;
     const Call succeeded{.f = item.call.f, .input = item.call.input, .output = {}, .result_known = true};
-    return model_.refusal(core_.items, prefix_, succeeded).has_value();
+    return after_prefix_.refusal(succeeded).has_value();
   }
 
   void find_candidates(const Order& candidates) {
@@ -239,7 +240,7 @@ class Explainer {
     for (const std::uint32_t i : candidates) {
       if (anomaly_.candidates.size() == max_candidates) break;
       const Item& item = core_.items[i];
-      const auto refusal = model_.refusal(core_.items, prefix_, item.call);
+      const auto refusal = after_prefix_.refusal(item.call);
       Candidate candidate{
           .operation = item.operation, .legal = !refusal, .needs = needs(item.call), .has = states_.back(), .why = {}};
       if (refusal && difference_ > 0 && is_register() && !candidate.needs.empty()) {
@@ -248,9 +249,7 @@ class Explainer {
       } else if (refusal) {
         candidate.why = fmt::format("{} {}{}", name_of(item), refusal->empty() ? "is not possible" : *refusal, since);
       } else {
-        Order longer = prefix_;
-        longer.push_back(i);
-        const std::string after = model_.states(core_.items, longer).back();
+        const std::string after = after_prefix_.next(item.call);
         candidate.needs.clear();
         const std::string effect = would_not_match(item) ? "does not match here, so"
                                                          : fmt::format("may have happened and leads to {}, but", after);
@@ -350,7 +349,7 @@ class Explainer {
 
   // The sentence of an anomaly without a class. A refusal that ends with a full stop holds in every state.
   std::string fallback(const Item& item) const {
-    const std::string refusal = model_.refusal(core_.items, prefix_, item.call).value_or("");
+    const std::string refusal = after_prefix_.refusal(item.call).value_or("");
     if (refusal.ends_with('.')) return capital(name_of(item)) + " " + refusal;
     if (std::string sentence = refusal_in_forced_state(item); !sentence.empty()) return sentence;
     // The operations of a register show their values. Other states are worth an example.
@@ -443,6 +442,7 @@ class Explainer {
   std::size_t difference_ = 0;  // see difference.hpp
   bool prefix_known_ = false;
   Order prefix_;
+  ReachedState after_prefix_;
   std::vector<std::string> states_{""};  // before the prefix and after each of its steps
   Anomaly anomaly_;
 };

@@ -4,9 +4,11 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
+#include <unordered_map>
 
 #include "models/delete_answers.hpp"
 #include "models/set_answers.hpp"
@@ -78,6 +80,7 @@ class Demand {
     if (model.name == "kv") kv_ = kv_kind(kept, loose);
     register_ = is_register(model) || (model.name == "kv" && kv_ == KvKind::plain_register);
     for (const Item& item : kept) look(item.call);
+    count_shown_values();
     for (const Item& item : loose) removes_ = removes_ || item.call.f == "remove";
     for (const Item& item : loose) {  // a failed cas looks at what any cas leaves behind
       if (failed_cas_ > 0 && item.call.f == "cas") looked_at_.insert(plain(cas_from(item.call)));
@@ -174,15 +177,24 @@ class Demand {
     refused_ = refused_ || (call.failed && inserts(call));
     if (call.f != "read") return;
     if (model_.name == "append-list") {
-      std::map<Value, std::size_t> shown;
-      if (!call.output.is_null()) {
-        for (const Value& value : call.output.as_list()) ++shown[value];
-      }
-      for (const auto& [value, times] : shown) most_shown_[value] = std::max(most_shown_[value], times);
+      if (!call.output.is_null()) lists_.push_back(call.output.as_list());
     } else if (model_.name == "set") {
       for (const Value& element : elements_of(call.output)) looked_at_.insert(element);
     } else {
       looked_at_.insert(call.output);
+    }
+  }
+
+  // Most lists are a beginning of the longest, and so show nothing more often.
+  void count_shown_values() {
+    std::ranges::sort(lists_, std::greater(), &std::span<const Value>::size);
+    for (const std::span<const Value>& list : lists_) {
+      if (&list != lists_.data() && std::ranges::equal(list, lists_.front().first(list.size()))) continue;
+      std::unordered_map<Value, std::size_t> times_in_list(list.size());
+      for (const Value& value : list) {
+        std::size_t& most = most_shown_[value];
+        most = std::max(most, ++times_in_list[value]);
+      }
     }
   }
 
@@ -221,9 +233,10 @@ class Demand {
   bool removes_ = false;   // elements of a set
   bool refused_ = false;   // an insertion, since there was no room
   std::set<Value> looked_at_;
-  std::set<Value> added_;                    // by what is kept, to a set
-  std::map<Value, std::size_t> most_shown_;  // by a kept read of a list
-  std::map<Value, std::size_t> removed_;     // by what is kept, from a container
+  std::set<Value> added_;                              // by what is kept, to a set
+  std::vector<std::span<const Value>> lists_;          // that kept reads of a list have returned
+  std::unordered_map<Value, std::size_t> most_shown_;  // by one of them
+  std::map<Value, std::size_t> removed_;               // by what is kept, from a container
   std::size_t failed_cas_ = 0;
   std::multiset<Value> inserted_;  // by what is kept, into a container, or there at first
   std::optional<std::int64_t> room_;

@@ -133,6 +133,8 @@ struct Verdict {
   std::vector<std::string> unchecked = {};
   // Set if the model is not of the catalogue. `model` is then only a label, whatever the catalogue calls by that name.
   std::shared_ptr<const CustomModel> custom_model = {};
+  // Whether the model program that gave this verdict also declares properties, which are still to be checked.
+  bool has_program_properties = false;
 };
 
 }  // namespace faultline

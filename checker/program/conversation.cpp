@@ -25,12 +25,6 @@ const Value* member(const Value& object, std::string_view name) {
   return nullptr;
 }
 
-State state_of(const Value& value) {
-  std::string json = to_json(value);
-  const std::uint64_t hash = std::hash<std::string>{}(json);
-  return std::make_shared<const StateText>(StateText{.json = std::move(json), .hash = hash});
-}
-
 // A request has its state last, so that a long state does not hide the call.
 std::string excerpt(std::string_view line) {
   constexpr std::size_t longest = 400;
@@ -66,6 +60,19 @@ std::string request_line(std::int64_t id, const std::string& members) {
 constexpr const char* start_request = R"("ask":"start")";
 
 }  // namespace
+
+State state_of(const Value& value) {
+  std::string json = to_json(value);
+  const std::uint64_t hash = std::hash<std::string>{}(json);
+  return std::make_shared<const StateText>(StateText{.json = std::move(json), .hash = hash});
+}
+
+EventIndex end_of_open_items(const Items& items) {
+  EventIndex after_all = 0;
+  for (const Item& item : items)
+    after_all = std::max(after_all, (item.completed == none ? item.invoked : item.completed) + 1);
+  return after_all;
+}
 
 Conversation::Conversation(ModelChannel& channel) : channel_(channel), declaration_(start()) {}
 
@@ -173,11 +180,8 @@ std::string Conversation::step_request(const State& state, const Call& call) con
                      is_merging() ? R"("merge":true,)" : "", state->json);
 }
 
-// An open operation ends after all others, so that a program can compare it like any other.
 std::string Conversation::preview_request(const Items& items) const {
-  std::uint64_t after_all = 0;
-  for (const Item& item : items)
-    after_all = std::max(after_all, std::uint64_t{item.completed == none ? item.invoked : item.completed} + 1);
+  const EventIndex after_all = end_of_open_items(items);
   std::string text = R"("ask":"preview","operations":[)";
   for (std::size_t id = 0; id < items.size(); ++id) {
     const Call& call = items[id].call;

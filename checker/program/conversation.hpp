@@ -28,6 +28,10 @@ struct StateText {
   friend bool operator==(const StateText& a, const StateText& b) { return a.hash == b.hash && a.json == b.json; }
 };
 using State = std::shared_ptr<const StateText>;
+State state_of(const Value& value);
+
+// In a preview an open operation ends after all others, so that a program can compare it like any other.
+EventIndex end_of_open_items(const Items& items);
 
 // A read changes nothing, a write returns nothing, and an update does both.
 enum class OperationKind : std::uint8_t { read, write, update };

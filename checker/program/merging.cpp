@@ -20,7 +20,7 @@ Error wrong_merging(const std::string& problem, const std::string& rule) {
                             rule + R"(; without "preview" in its answer to `start`, nothing is merged)");
 }
 
-BruteForceResult sweep_merged(const Items& core, ProgramRules& rules, const PlainModel& model, std::uint64_t max_steps,
+BruteForceResult sweep_merged(const Items& core, DeclaredRules& rules, const PlainModel& model, std::uint64_t max_steps,
                               const Stop& stop) {
   const Preview preview(rules, core);
   BruteForceResult found = sweep(model, preview.needed(), max_steps, stop);
@@ -30,7 +30,7 @@ BruteForceResult sweep_merged(const Items& core, ProgramRules& rules, const Plai
 
 }  // namespace
 
-Preview::Preview(ProgramRules& rules, const Items& items) : rules_(rules) {
+Preview::Preview(DeclaredRules& rules, const Items& items) : rules_(rules) {
   const std::vector<bool> is_skipped = rules.start_merging(items);
   for (std::uint32_t i = 0; i < items.size(); ++i) {
     if (is_skipped[i]) continue;
@@ -70,7 +70,7 @@ BruteForceResult sweep_unmerged(const Items& core, const PlainModel& model, std:
   return sweep(model, core, std::min({max_steps, most_steps, least_steps + steps_per_item * core.size()}), stop);
 }
 
-CoreSearch sweep_core(const Items& core, ProgramRules& rules, const PlainModel& model, std::uint64_t max_steps,
+CoreSearch sweep_core(const Items& core, DeclaredRules& rules, const PlainModel& model, std::uint64_t max_steps,
                       const Stop& stop) {
   BruteForceResult unmerged = sweep_unmerged(core, model, max_steps, stop);
   if (unmerged.kind != VerdictKind::unknown) return {.found = std::move(unmerged)};

@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
+#include "declared_rules.hpp"
 #include "problem.hpp"
-#include "program_rules.hpp"
 #include "proof/brute_force.hpp"
 
 namespace faultline::program {
@@ -22,7 +22,7 @@ namespace faultline::program {
 class Preview {
  public:
   // Throws as the rules do. REQUIRES: the rules outlive it, and have no other preview.
-  Preview(ProgramRules& rules, const Items& items);
+  Preview(DeclaredRules& rules, const Items& items);
   Preview(const Preview&) = delete;
   Preview& operator=(const Preview&) = delete;
   ~Preview() { rules_.stop_merging(); }
@@ -33,7 +33,7 @@ class Preview {
   [[nodiscard]] std::vector<std::uint32_t> among_all(std::vector<std::uint32_t> positions) const;
 
  private:
-  ProgramRules& rules_;
+  DeclaredRules& rules_;
   Items needed_;
   std::vector<std::uint32_t> positions_;
 };
@@ -59,7 +59,7 @@ struct CoreSearch {
 };
 // The same, followed by one on merged states if it does not end. That one names no prefix, because a step that the program
 // refuses early makes it shorter than the longest.
-CoreSearch sweep_core(const Items& core, ProgramRules& rules, const PlainModel& model, std::uint64_t max_steps,
+CoreSearch sweep_core(const Items& core, DeclaredRules& rules, const PlainModel& model, std::uint64_t max_steps,
                       const Stop& stop);
 
 // Reports that a core which the search on merged states has refuted has a legal order on unmerged ones.

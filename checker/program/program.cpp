@@ -10,6 +10,8 @@
 
 #include "cumulative/cumulative.hpp"
 #include "input_error.hpp"
+#include "library_rules.hpp"
+#include "loaded_model.hpp"
 #include "merging.hpp"
 #include "program_rules.hpp"
 #include "proof/given_model.hpp"
@@ -40,20 +42,16 @@ Result<void> refuse_undeclared(const History& history, const program::Declaratio
   return {};
 }
 
-VerifiedVerdict stopped_verdict(const History& history, const CheckOptions& options) {
-  Verdict verdict;
-  verdict.model = program_model;
-  verdict.engine = "none";
-  verdict.operations = history.operation_count();
-  verdict.unfinished = options.cancelled && options.cancelled() ? std::string_view("interrupted") : stopped_by_time;
-  verdict.reason = fmt::format("The search stopped: {}, while it waited for the model program.", verdict.unfinished);
-  const std::string warning = "the check stopped while it waited for the model program";
-  verdict.ignored.push_back(warning);
-  return {.verdict = std::move(verdict), .warnings = {warning}};
+std::shared_ptr<program::DeclaredRules> rules_of_program(ModelChannel& channel, const History& history,
+                                                         const CheckOptions& options) {
+  if (auto* loaded = dynamic_cast<LoadedModel*>(&channel))
+    return std::make_shared<program::LibraryRules>(*loaded, history);
+  return std::make_shared<program::ProgramRules>(channel, history, options);
 }
 
 VerifiedVerdict verdict_without_step(const History& history) {
   Verdict verdict;
+  verdict.has_program_properties = true;
   verdict.kind = VerdictKind::valid;
   verdict.model = program_model;
   verdict.engine = properties_engine;
@@ -66,7 +64,7 @@ constexpr std::string_view rests_on_merging =
 
 // The program as a model with its own searches. `has_merged` is set once a core has been confirmed on merged states.
 // An engine that is chosen by name gives a second opinion, for which nothing is merged.
-GivenModel model_of(const std::shared_ptr<program::ProgramRules>& rules, std::string_view engine, bool& has_merged) {
+GivenModel model_of(const std::shared_ptr<program::DeclaredRules>& rules, std::string_view engine, bool& has_merged) {
   const PlainModel model(program_model, rules);
   GivenModel given{.model = model};
   if (engine != "auto") return given;
@@ -124,6 +122,18 @@ bool is_overdue(const CheckOptions& options) {
          (options.elapsed && options.elapsed() - grace > options.time_limit);
 }
 
+VerifiedVerdict stopped_verdict(const History& history, const CheckOptions& options) {
+  Verdict verdict;
+  verdict.model = program_model;
+  verdict.engine = "none";
+  verdict.operations = history.operation_count();
+  verdict.unfinished = options.cancelled && options.cancelled() ? std::string_view("interrupted") : stopped_by_time;
+  verdict.reason = fmt::format("The search stopped: {}, while it waited for the model program.", verdict.unfinished);
+  const std::string warning = "the check stopped while it waited for the model program";
+  verdict.ignored.push_back(warning);
+  return {.verdict = std::move(verdict), .warnings = {warning}};
+}
+
 Result<ProgramAbilities> abilities_of_program(ModelChannel& channel) {
   try {
     const program::Conversation conversation(channel);
@@ -156,7 +166,7 @@ Result<std::vector<PropertyResult>> check_properties_with_program(const History&
 Result<VerifiedVerdict> check_with_program(const History& history, ModelChannel& channel, CheckOptions options,
                                            bool wants_certificate) {
   try {
-    const auto rules = std::make_shared<program::ProgramRules>(channel, history, options);
+    const auto rules = rules_of_program(channel, history, options);
     if (auto declared = refuse_undeclared(history, rules->declaration()); !declared) return declared.error();
     if (!rules->declaration().initial) return verdict_without_step(history);
     CheckOptions of_search = options;
@@ -169,13 +179,14 @@ Result<VerifiedVerdict> check_with_program(const History& history, ModelChannel&
     GivenModel model = model_of(rules, options.engine, has_merged);
     if (model.confirm_core) model.confirm_core = blaming_the_program(model.confirm_core);
     const auto start_verifying = [&](const Verdict& verdict) {
-      rules->start_verifying(program::ProgramRules::Rehearsal::asks_little,
+      rules->start_verifying(program::DeclaredRules::Rehearsal::asks_little,
                              [&] { (void)verify_with(model, history, verdict, options, {}).ok(); });
     };
     auto checked = check_and_verify_with(model, history, std::move(of_search), wants_certificate, start_verifying);
     if (checked && model.confirm_core && checked.value().verdict.kind == VerdictKind::invalid &&
         (has_merged || !checked.value().certificate_verified))
       warn_of_merging(checked.value());
+    if (checked) checked.value().verdict.has_program_properties = !rules->declaration().claims.empty();
     return checked;
   } catch (const program::Failure& failure) {
     if (is_overdue(options)) return stopped_verdict(history, options);
@@ -191,14 +202,14 @@ Result<Verification> verify_with_program(const History& history, const Certifica
                                          ModelChannel& channel) {
   const CheckOptions unlimited;
   try {
-    const auto rules = std::make_shared<program::ProgramRules>(channel, history, unlimited);
+    const auto rules = rules_of_program(channel, history, unlimited);
     if (!rules->declaration().initial)
       return Error::bad_input("this model program has only properties, which have no certificate",
                               "name the program that the certificate was made with");
     bool has_merged = false;
     const GivenModel model = model_of(rules, unlimited.engine, has_merged);
     // The first pass only collects the answers that those of the second are compared with.
-    rules->start_verifying(program::ProgramRules::Rehearsal::asks_all,
+    rules->start_verifying(program::DeclaredRules::Rehearsal::asks_all,
                            [&] { (void)verify_with(model, history, certificate, {}).ok(); });
     auto verification = verify_with(model, history, certificate, {});
     if (verification && has_merged && verification.value().outcome == Verification::Outcome::confirmed)

@@ -15,7 +15,7 @@
 
 namespace faultline {
 
-// The port to the program.
+// The port to the program. A shared library has more (loaded_model.hpp).
 class ModelChannel {
  public:
   ModelChannel() = default;
@@ -35,6 +35,8 @@ class ModelChannel {
 // Whether a check with these options should no longer wait for its program. The time limit has a second of grace, in
 // which the search ends by itself and keeps what it has found.
 bool is_overdue(const CheckOptions& options);
+// The verdict of a check that was overdue while it waited for its program.
+VerifiedVerdict stopped_verdict(const History& history, const CheckOptions& options);
 
 // What a program declares in its answer to `start`. One without `step` has properties.
 struct ProgramAbilities {

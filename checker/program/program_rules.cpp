@@ -1,22 +1,16 @@
 #include "program_rules.hpp"
 
-#include <faultline/formats.hpp>
 #include <faultline/rng.hpp>
-#include <faultline/text.hpp>
 #include <unordered_set>
 #include <utility>
-
-#include <fmt/format.h>
 
 namespace faultline::program {
 
 namespace {
 
-constexpr std::size_t longest_described = 240;
-
 struct RehearsalEnded {};
 
-std::string described(const Value& value) { return clip(value.to_string(), longest_described); }
+const StateText& text_of(const PlainModel::State& state) { return *static_cast<const StateText*>(state.get()); }
 
 }  // namespace
 
@@ -37,14 +31,7 @@ bool ProgramRules::Request::operator==(const Request& other) const {
 }
 
 ProgramRules::ProgramRules(ModelChannel& channel, const History& history, const CheckOptions& options)
-    : options_(options), most_bytes_(share_of(options.memory_limit) / 2), conversation_(channel) {
-  for (const auto& [name, kind] : declaration().operations) {
-    functions_.push_back({.f = name,
-                          .argument = kind == OperationKind::write ? argument_of_write(history, name) : Argument::asked,
-                          .returns = kind != OperationKind::write,
-                          .reads = kind == OperationKind::read});
-  }
-}
+    : DeclaredRules(channel, history), options_(options), most_bytes_(share_of(options.memory_limit) / 2) {}
 
 std::uint64_t ProgramRules::share_of(std::uint64_t memory_limit) {
   constexpr std::uint64_t most = std::uint64_t{512} << 20U;
@@ -61,41 +48,33 @@ void ProgramRules::start_verifying(Rehearsal kind, const std::function<void()>& 
   is_verifying_ = true;
   unmerged_ = {};
   merged_.clear();
-  conversation_.restart();
+  conversation().restart();
 }
 
 std::vector<bool> ProgramRules::start_merging(const Items& items) {
   if (is_overdue(options_)) throw Overdue();
-  std::vector<bool> is_skipped = conversation_.preview(items);
+  std::vector<bool> is_skipped = conversation().preview(items);
   // An explanation makes a few more searches between that of its core and the verifier's.
   constexpr std::size_t previews_kept = 8;
-  if (const auto same = std::ranges::find(merged_, conversation_.preview_hash(), &Answers::preview_hash);
+  if (const auto same = std::ranges::find(merged_, conversation().preview_hash(), &Answers::preview_hash);
       same != merged_.end()) {
     merged_.splice(merged_.end(), merged_, same);
   } else {
-    merged_.push_back({.by_request = {}, .preview_hash = conversation_.preview_hash()});
+    merged_.push_back({.by_request = {}, .preview_hash = conversation().preview_hash()});
   }
   if (merged_.size() > previews_kept) merged_.pop_front();
   return is_skipped;
 }
 
-// The name is the declared one, which outlives the history's. The result of a write is not part of the request.
 ProgramRules::Request ProgramRules::request_for(const PlainModel::State& state, const Call& call) const {
-  const FunctionSpec* function = find_function(functions_, call.f);
-  FL_ASSERT(function != nullptr);
-  const bool has_result = call.result_known && function->returns && !call.failed;
-  return {.state = std::static_pointer_cast<const StateText>(state),
-          .call = {.f = function->f,
-                   .input = call.input,
-                   .output = has_result ? call.output : Value(),
-                   .result_known = has_result}};
+  return {.state = std::static_pointer_cast<const StateText>(state), .call = as_asked(call)};
 }
 
 void ProgramRules::compare_with_earlier(const Request& request, std::uint64_t question, std::uint64_t answer) const {
   constexpr std::uint64_t bytes_per_digest = 48;
-  if (conversation_.is_merging()) return;
+  if (conversation().is_merging()) return;
   if (const auto earlier = digests_.find(question); earlier != digests_.end()) {
-    if (earlier->second != answer) Conversation::contradict(conversation_.step_request(request.state, request.call));
+    if (earlier->second != answer) Conversation::contradict(conversation().step_request(request.state, request.call));
   } else if (digests_.size() * bytes_per_digest < most_bytes_) {
     digests_.emplace(question, answer);
   }
@@ -115,13 +94,13 @@ void ProgramRules::foresee(const Request& request, bool is_known) const {
   const bool has_room = foreseen_bytes_ < most_bytes_ / 2;
   if (rehearsal_ == Rehearsal::asks_little && (asked_in_rehearsal_ > most_asked || !has_room)) throw RehearsalEnded();
   if (!has_room) return;
-  foreseen_[conversation_.preview_hash()].push_back(request);
+  foreseen_[conversation().preview_hash()].push_back(request);
   foreseen_bytes_ += sizeof(Request) + request.state->json.size();
 }
 
 void ProgramRules::ask_foreseen() const {
   constexpr std::size_t batch_size = 256;
-  std::deque<Request>& foreseen = foreseen_[conversation_.preview_hash()];
+  std::deque<Request>& foreseen = foreseen_[conversation().preview_hash()];
   std::vector<Request> batch;
   std::vector<std::string> lines;
   std::unordered_set<Request, RequestHash> batched;
@@ -131,9 +110,9 @@ void ProgramRules::ask_foreseen() const {
     const bool is_general = !asks_each_result() && observer(next.call);
     if (known_answer(next) != nullptr || !batched.insert(is_general ? next.without_result() : next).second) continue;
     batch.push_back(next);
-    lines.push_back(conversation_.step_request(next.state, next.call));
+    lines.push_back(conversation().step_request(next.state, next.call));
   }
-  conversation_.announce(std::move(lines));
+  conversation().announce(std::move(lines));
   for (const Request& request : batch) ask(request);
 }
 
@@ -150,7 +129,7 @@ const Transition& ProgramRules::transition_for(const Request& request) const {
 const Transition& ProgramRules::ask(const Request& request) const {
   const Request general = request.without_result();
   if (is_overdue(options_)) throw Overdue();
-  Transition transition = conversation_.step(request.state, request.call);
+  Transition transition = conversation().step(request.state, request.call);
   // The complement keeps this digest apart from that of the open call's outcome.
   if (transition.result)
     compare_with_earlier(request, ~general.hash(), mix64(transition.next->hash) + transition.result->hash());
@@ -161,33 +140,28 @@ const Transition& ProgramRules::ask(const Request& request) const {
   for (const Answers& kept : merged_) bytes += kept.bytes;
   if (bytes > most_bytes_) {
     unmerged_ = {};
-    merged_ = {{.by_request = {}, .preview_hash = conversation_.preview_hash()}};
+    merged_ = {{.by_request = {}, .preview_hash = conversation().preview_hash()}};
   }
   answers().bytes += bytes_per_answer + bytes_per_character * transition.bytes;
   const Request& key = transition.result && !asks_each_result() ? general : request;
   return answers().by_request.insert_or_assign(key, std::move(transition)).first->second;
 }
 
-// The state after the call, or null if the call is refused or has another result.
-State ProgramRules::outcome_of(const Request& request) const {
+PlainModel::State ProgramRules::state_after(const PlainModel::State& state, const Call& call) const {
+  const Request request = request_for(state, call);
   const Transition& transition = transition_for(request);
   const bool has_other_result = request.call.result_known && transition.result &&
                                 !is_recorded_result(*transition.result, request.call.output, declaration().values);
-  State next = has_other_result ? nullptr : transition.next;
+  program::State next = has_other_result ? nullptr : transition.next;
   compare_with_earlier(request, request.hash(), next ? next->hash : 0);
   return next;
 }
 
-std::optional<PlainModel::State> ProgramRules::step(const PlainModel::State& state, const Call& call) const {
-  const State next = outcome_of(request_for(state, call));
-  if (call.failed) {
-    // A cas that failed its comparison has seen a state in which the model would not have performed it.
-    if (next && *next != text_of(state)) return std::nullopt;
-    return state;
-  }
-  if (!next) return std::nullopt;
-  return next;
+Transition ProgramRules::refusal_of(const PlainModel::State& state, const Call& call) const {
+  return transition_for(request_for(state, call));
 }
+
+const std::string& ProgramRules::json_of(const PlainModel::State& state) const { return text_of(state).json; }
 
 bool ProgramRules::equal(const PlainModel::State& a, const PlainModel::State& b) const {
   return a == b || text_of(a) == text_of(b);
@@ -197,25 +171,6 @@ std::uint64_t ProgramRules::hash(const PlainModel::State& state) const { return 
 
 std::size_t ProgramRules::weight(const PlainModel::State& state) const {
   return 2 * sizeof(StateText) + text_of(state).json.capacity();
-}
-
-bool ProgramRules::observer(const Call& call) const { return call.failed || find_function(functions_, call.f)->reads; }
-
-std::string ProgramRules::describe(const PlainModel::State& state) const {
-  return described(parse_json(text_of(state).json).value());
-}
-
-std::string ProgramRules::explain(const PlainModel::State& state, const Call& call) const {
-  if (step(state, call)) return {};
-  const std::string where = "in the state " + describe(state);
-  if (call.failed) return "failed, but the model performs it " + where;
-  const Request request = request_for(state, call);
-  const Transition& transition = transition_for(request);
-  const std::string seen = request.call.result_known ? "returned " + described(call.output) : "succeeded";
-  if (transition.result)
-    return fmt::format("{}, but the model returns {} {}", seen, described(*transition.result), where);
-  return fmt::format("{}, but the model refuses that ({}) {}", seen,
-                     escape_controls(clip(transition.refusal, longest_described)), where);
 }
 
 }  // namespace faultline::program

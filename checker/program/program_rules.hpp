@@ -1,4 +1,4 @@
-// ProgramRules: a model program as a PlainModel, with a memory of its answers. Private to program/; one thread.
+// ProgramRules: a model program behind a pipe, with a memory of its answers. Private to program/; one thread.
 //
 // An answer that names the call's only result serves for every recorded result, so all reads of a state cost one
 // request. Answers are forgotten when they take too much memory. A digest of each is kept longer, so that a program is
@@ -9,17 +9,14 @@
 #include <list>
 #include <unordered_map>
 
-#include "conversation.hpp"
-#include "models/plain.hpp"
+#include "declared_rules.hpp"
 
 namespace faultline::program {
 
 // Thrown instead of a request once the check is overdue.
 struct Overdue {};
 
-inline const StateText& text_of(const PlainModel::State& state) { return *static_cast<const StateText*>(state.get()); }
-
-class ProgramRules final : public PlainModel::Rules {
+class ProgramRules final : public DeclaredRules {
  public:
   // Throws Failure, as does step(). REQUIRES: the channel and the options outlive the rules.
   ProgramRules(ModelChannel& channel, const History& history, const CheckOptions& options);
@@ -27,31 +24,23 @@ class ProgramRules final : public PlainModel::Rules {
   // The part of a memory limit that the answers and their digests may take.
   static std::uint64_t share_of(std::uint64_t memory_limit);
 
-  [[nodiscard]] const Declaration& declaration() const { return conversation_.declaration(); }
   // From now on a new process is asked, and about each recorded result by itself.
   // `rehearse` takes the same steps first, by the old answers, so that the requests can be sent in batches. With
   // `asks_little` it ends once more than a few answers are missing, because each of those is then asked for twice.
-  enum class Rehearsal : std::uint8_t { asks_all, asks_little };
-  void start_verifying(Rehearsal kind, const std::function<void()>& rehearse);
-  // For Preview (merging.hpp); the result is that of Conversation::preview(). The answers in between hold only for these
-  // items, so they are kept apart from all others, and are compared with none.
-  std::vector<bool> start_merging(const Items& items);
-  void stop_merging() { conversation_.end_preview(); }
+  void start_verifying(Rehearsal kind, const std::function<void()>& rehearse) override;
+  // The answers in between hold only for these items, so they are kept apart from all others, and are compared with none.
+  std::vector<bool> start_merging(const Items& items) override;
+  void stop_merging() override { conversation().end_preview(); }
+  [[nodiscard]] const std::string& json_of(const PlainModel::State& state) const override;
 
-  [[nodiscard]] std::span<const FunctionSpec> functions() const override { return functions_; }
   [[nodiscard]] PlainModel::State init() const override { return declaration().initial; }
-  [[nodiscard]] std::optional<PlainModel::State> step(const PlainModel::State& state, const Call& call) const override;
   [[nodiscard]] bool equal(const PlainModel::State& a, const PlainModel::State& b) const override;
   [[nodiscard]] std::uint64_t hash(const PlainModel::State& state) const override;
   [[nodiscard]] std::size_t weight(const PlainModel::State& state) const override;
-  [[nodiscard]] bool observer(const Call& call) const override;
-  [[nodiscard]] bool commute(const Call& a, const Call& b) const override { return observer(a) && observer(b); }
-  [[nodiscard]] std::string describe(const PlainModel::State& state) const override;
-  [[nodiscard]] std::string explain(const PlainModel::State& state, const Call& call) const override;
 
  private:
   struct Request {
-    State state;
+    program::State state;
     Call call;
     [[nodiscard]] Request without_result() const;
     [[nodiscard]] std::uint64_t hash() const;
@@ -66,25 +55,25 @@ class ProgramRules final : public PlainModel::Rules {
     std::uint64_t preview_hash = 0, bytes = 0;
   };
 
-  [[nodiscard]] Answers& answers() const { return conversation_.is_merging() ? merged_.back() : unmerged_; }
+  [[nodiscard]] PlainModel::State state_after(const PlainModel::State& state, const Call& call) const override;
+  [[nodiscard]] Transition refusal_of(const PlainModel::State& state, const Call& call) const override;
+
+  [[nodiscard]] Answers& answers() const { return conversation().is_merging() ? merged_.back() : unmerged_; }
   [[nodiscard]] const Transition* known_answer(const Request& request) const;
   [[nodiscard]] Request request_for(const PlainModel::State& state, const Call& call) const;
-  [[nodiscard]] bool asks_each_result() const { return is_verifying_ && !conversation_.is_merging(); }
+  [[nodiscard]] bool asks_each_result() const { return is_verifying_ && !conversation().is_merging(); }
   // Each result holds until the next request.
   const Transition& transition_for(const Request& request) const;
   const Transition& ask(const Request& request) const;
   void foresee(const Request& request, bool is_known) const;
   void ask_foreseen() const;
-  State outcome_of(const Request& request) const;
   void compare_with_earlier(const Request& request, std::uint64_t question, std::uint64_t answer) const;
 
   const CheckOptions& options_;
   const std::uint64_t most_bytes_;  // For the answers, and as much again for the digests.
-  std::vector<FunctionSpec> functions_;
   std::optional<Rehearsal> rehearsal_;
   bool is_verifying_ = false;
   // A model's step is const. What it returns does not depend on these.
-  mutable Conversation conversation_;
   mutable Answers unmerged_;
   mutable std::list<Answers> merged_;  // Of the latest previews, with the present one last.
   // By the hash of their preview, since a merged state may mean nothing after another one.

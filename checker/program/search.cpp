@@ -1,93 +1,28 @@
 #include "search.hpp"
 
-#include <faultline/formats.hpp>
-
 #include <algorithm>
-#include <optional>
-#include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "explain/shrink.hpp"
 #include "merging.hpp"
-#include "search/generic.hpp"
 #include "search/guide.hpp"
+#include "search/own_model.hpp"
 
 namespace faultline::program {
 
 namespace {
 
-// Many models are a list or a text that grows at one end, and that reads return whole. A state of such a model is on the
-// way to a read's result if it is the beginning or the end of it. A move that leaves all such ways is tried last.
-class GuidedSpace final : public ModelSpace<PlainModel>, public search::Guide {
+class ProgramSpace final : public ModelSpace<PlainModel>, public search::JsonStates {
  public:
-  GuidedSpace(const PlainModel& model, const Items& items) : ModelSpace(model), items_(items), results_(items.size()) {
-    for (std::uint32_t i = 0; i < items.size(); ++i) {
-      const Call& call = items[i].call;
-      if ((call.output.is_list() || call.output.is_string()) && observer(call)) reads_.push_back(i);
-    }
-  }
+  ProgramSpace(const PlainModel& model, const DeclaredRules& rules) : ModelSpace(model), rules_(rules) {}
 
-  [[nodiscard]] bool is_unlikely(StateId from, StateId to, std::span<const std::uint32_t> waiting,
-                                 std::uint32_t next) override {
-    constexpr std::ptrdiff_t reads_ahead = 16;
-    const auto first = std::ranges::lower_bound(reads_, next);
-    const std::span<const std::uint32_t> coming(first, first + std::min(reads_ahead, reads_.end() - first));
-    const auto any_read = [&](const auto& holds) {
-      return std::ranges::any_of(waiting, holds) || std::ranges::any_of(coming, holds);
-    };
-    const std::string& before = text_of(state(from)).json;
-    const std::string& after = text_of(state(to)).json;
-    if (!before.starts_with('[') && !before.starts_with('"')) return false;
-    return any_read([&](std::uint32_t i) { return before != result(i) && is_an_end_of(before, result(i)); }) &&
-           !any_read([&](std::uint32_t i) { return is_an_end_of(after, result(i)); });
-  }
-
-  [[nodiscard]] std::uint64_t bytes() const override {
-    return ModelSpace::bytes() + result_bytes_ + results_.capacity() * sizeof(std::string);
-  }
+  [[nodiscard]] std::string_view json(StateId id) const override { return rules_.json_of(state(id)); }
 
  private:
-  // Both are JSON, whose outer brackets or quotes are not part of the content.
-  static bool is_an_end_of(std::string_view part, std::string_view whole) {
-    if (part.size() < 2 || part.size() > whole.size() || part.front() != whole.front()) return false;
-    return whole.starts_with(part.substr(0, part.size() - 1)) || whole.ends_with(part.substr(1));
-  }
-
-  const std::string& result(std::uint32_t i) {
-    if (results_[i].empty()) {
-      results_[i] = to_json(items_[i].call.output);
-      result_bytes_ += results_[i].capacity();
-    }
-    return results_[i];
-  }
-
-  const Items& items_;
-  std::vector<std::uint32_t> reads_;  // Those that returned a list or a text.
-  std::vector<std::string> results_;  // By item; empty until it is needed.
-  std::uint64_t result_bytes_ = 0;
+  const DeclaredRules& rules_;
 };
-
-// A server that performs requests as they arrive mostly keeps the order of invocation, which the depth-first search would
-// try last. Trying it costs one step for each operation up to the first that does not fit.
-std::optional<SearchResult> in_order_of_invocation(const Items& items, const PlainModel& model, const Budget& budget) {
-  SearchResult result{.kind = VerdictKind::valid, .engine = "invocation-order", .reason = {}};
-  PlainModel::State state = model.init();
-  search::Poll poll(budget);
-  for (std::uint32_t i = 0; i < items.size(); ++i) {
-    if (items[i].completed == none) continue;
-    auto next = model.step(state, items[i].call);
-    if (!next || poll()) return std::nullopt;
-    state = std::move(*next);
-    result.order.push_back(i);
-  }
-  result.cost.configurations = result.order.size();
-  return result;
-}
-
-SearchResult search_guided(const Items& items, const PlainModel& model, const Budget& budget) {
-  const auto make_space = [&model](const Items& all, const Budget&) { return new_space<GuidedSpace>(model, all); };
-  return search_generic(items, make_space, budget, GenericEngine::sparing);
-}
 
 bool is_same_item(const Item& a, const Item& b) {
   return a.invoked == b.invoked && a.completed == b.completed && a.call.f == b.call.f && a.call.input == b.call.input &&
@@ -96,10 +31,14 @@ bool is_same_item(const Item& a, const Item& b) {
 
 }  // namespace
 
+SpaceFactory OrderSearch::spaces() const {
+  return [this](const Items&, const Budget&) { return new_space<ProgramSpace>(model_, *rules_); };
+}
+
 SearchResult OrderSearch::search_merged(const Items& items, const Budget& budget) {
   if (!items.empty() && std::ranges::equal(items, last_refuted_, is_same_item)) return last_refutation_;
   const Preview preview(*rules_, items);
-  SearchResult found = search_guided(preview.needed(), model_, budget);
+  SearchResult found = search_generic(preview.needed(), spaces(), budget, GenericEngine::sparing);
   found.order = preview.among_all(std::move(found.order));
   if (found.kind == VerdictKind::invalid) {
     last_refuted_ = items;
@@ -131,8 +70,8 @@ EventIndex OrderSearch::first_refuted_completion(const Items& items, EventIndex 
 }
 
 SearchResult OrderSearch::run(const Items& items, const Budget& budget) {
-  if (auto found = in_order_of_invocation(items, model_, budget)) return std::move(*found);
-  if (!rules_->declaration().wants_preview) return search_guided(items, model_, budget);
+  if (!rules_->declaration().wants_preview) return search_own_model(items, spaces(), budget);
+  if (auto found = in_order_of_invocation(items, spaces(), budget)) return std::move(*found);
   SearchResult found = search_merged(items, budget);
   if (found.kind == VerdictKind::valid) replay_unmerged(items, found.order, model_);
   if (found.kind == VerdictKind::invalid && !budget.kind_only)

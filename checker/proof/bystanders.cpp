@@ -102,11 +102,12 @@ void Bystanders::note_core(const Call& call) {
     results_.emplace_back(call.output.is_null() ? std::string_view() : call.output.as_text());
   if (call.f != "read") return;
   if (model_ == "append-list") {
-    std::map<Value, std::size_t> shown;
-    if (!call.output.is_null()) {
-      for (const Value& value : call.output.as_list()) ++shown[value];
+    if (call.output.is_null()) return;
+    std::unordered_map<Value, std::size_t> times_in_list;
+    for (const Value& value : call.output.as_list()) {
+      std::size_t& most = listed_[value];
+      most = std::max(most, ++times_in_list[value]);
     }
-    for (const auto& [value, times] : shown) listed_[value] = std::max(listed_[value], times);
   } else if (model_ == "set") {
     for (const Value& element : elements(call.output)) wanted_.insert(element);
   } else {

@@ -36,6 +36,7 @@
 #include <set>
 #include <span>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include <faultline/model.hpp>
@@ -72,14 +73,14 @@ class Bystanders {
   bool shrinks_ = false;     // a set from which something is removed
   std::set<Value> present_;  // in a set at first, or added by the core
   std::size_t core_size_;
-  std::size_t failed_cas_ = 0;             // of the core
-  std::set<Value> wanted_;                 // register: values looked at; set: elements seen
-  std::map<Value, std::size_t> dequeued_;  // by the core
-  std::multiset<Value> enqueued_;          // by the core or the beginning
-  std::vector<std::string> results_;       // of the core's gets
-  std::map<Value, std::size_t> listed_;    // by the core's read of a list that shows it most often
-  std::int64_t start_ = 0;                 // of a counter
-  std::int64_t room_ = -1;                 // of a counter that only grows, up to the core's highest read
+  std::size_t failed_cas_ = 0;                     // of the core
+  std::set<Value> wanted_;                         // register: values looked at; set: elements seen
+  std::map<Value, std::size_t> dequeued_;          // by the core
+  std::multiset<Value> enqueued_;                  // by the core or the beginning
+  std::vector<std::string> results_;               // of the core's gets
+  std::unordered_map<Value, std::size_t> listed_;  // by the core's read of a list that shows it most often
+  std::int64_t start_ = 0;                         // of a counter
+  std::int64_t room_ = -1;                         // of a counter that only grows, up to the core's highest read
 };
 
 }  // namespace faultline

@@ -1,5 +1,6 @@
 #include "sweep.hpp"
 
+#include <faultline/rng.hpp>
 #include <faultline/space.hpp>
 
 #include <deque>
@@ -53,6 +54,12 @@ class Sweep final : private ModelSpace<PlainModel> {
     Positions used = {};    // Of the open operations.
     std::uint32_t last_link = none;
   };
+  // An operation in flight meets the same states in many configurations, and at each completion.
+  struct Answer {
+    StateId state = refused;
+    std::uint32_t item = none;
+    StateId next = refused;
+  };
   // One step of an order, which configurations with a common past share.
   struct Link {
     std::uint32_t item = none;
@@ -90,7 +97,10 @@ class Sweep final : private ModelSpace<PlainModel> {
 
   StateId after(StateId id, std::uint32_t i) {
     spend(1);
-    return is_spent_ ? refused : step(id, items_[i].call);
+    if (is_spent_) return refused;
+    Answer& answer = answers_[mix64(std::uint64_t{id} << 32U | i) % answers_.size()];
+    if (answer.state != id || answer.item != i) answer = {.state = id, .item = i, .next = step(id, items_[i].call)};
+    return answer.next;
   }
 
   void place(Configuration& configuration, std::uint32_t i) {
@@ -194,6 +204,7 @@ class Sweep final : private ModelSpace<PlainModel> {
   std::deque<Configuration> reached_;  // At this completion. A deque keeps its elements in place while it grows.
   std::map<std::pair<StateId, Positions>, std::vector<Positions>> uses_by_rest_;
   std::vector<Link> links_;
+  std::vector<Answer> answers_ = std::vector<Answer>(2048);  // The latest ones, by a hash.
   std::uint64_t steps_ = 0;
   bool is_spent_ = false;
 };

@@ -387,7 +387,8 @@ class Verifier {
     const auto claimed = std::count_if(proof.order.begin(), proof.order.end(), completed);
     const auto longest = std::count_if(found.order.begin(), found.order.end(),
                                        [&](std::uint32_t i) { return completed(items[i].operation); });
-    if (claimed == longest) return std::nullopt;
+    // The claimed prefix has been replayed. It may be longer, since a sweep counts only those that reach its end.
+    if (claimed >= longest) return std::nullopt;
     return fmt::format("the longest legal prefix places {} operations of the core, not {}", longest, claimed);
   }
 

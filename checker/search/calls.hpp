@@ -12,6 +12,13 @@ namespace faultline::search {
 
 using CallClass = std::uint32_t;
 
+struct CallHash {
+  std::uint64_t operator()(const Call& call) const;
+};
+struct CallEqual {
+  bool operator()(const Call& a, const Call& b) const;
+};
+
 class CallTable {
  public:
   // The items must outlive the table.

@@ -18,7 +18,7 @@ namespace faultline {
 // A factory may end early once the budget says stop; its space is then not used.
 using SpaceFactory = std::function<std::unique_ptr<Space>(const Items&, const Budget&)>;
 
-// `sparing` is for a model whose steps are costly. The depth-first search then has a head start, and asks about a move only
+// `sparing` is for a model of one's own. The depth-first search then has a head start, and asks about a move only
 // when it makes it.
 enum class GenericEngine : std::uint8_t { both, frontier, depth_first, sparing };
 

@@ -12,7 +12,7 @@
 //   `choices_` below        the stack that backtracking pops (`calls`)
 //   wgl_moves.hpp           the moves that the model accepts and that are worth trying, where Porcupine calls `Step`
 //                           on every operation in flight
-//   wgl_sparing_moves.hpp   the same for a model whose steps are costly. Only these postpone a move, or leave one out
+//   wgl_sparing_moves.hpp   the same for a model of one's own. Only these postpone a move, or leave one out
 //                           and then ask for a restart.
 //
 // Registers have a WGL search of their own in register/depth_first.hpp, which knows what reads, writes and cas do. This

@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include <faultline/space.hpp>
@@ -103,7 +104,12 @@ class Linearization {
 
   // REQUIRES: the linearization had this configuration when its order had this size.
   void rewind(const Configuration<Mask>& earlier, std::uint32_t order_size) {
-    if (order_.size() > longest_order_.size()) longest_order_ = order_;
+    if (order_.size() > longest_order_.size()) {
+      longest_order_.resize(common_size_);
+      longest_order_.insert(longest_order_.end(), order_.begin() + common_size_, order_.end());
+      common_size_ = order_size;
+    }
+    common_size_ = std::min(common_size_, order_size);
     while (window_.position() > earlier.position) window_.back();
     order_.resize(order_size);
     current_ = earlier;
@@ -117,11 +123,23 @@ class Linearization {
   // The generators of moves ask the following questions, none of which changes the configuration.
 
   [[nodiscard]] const Window<Mask>& window() const { return window_; }
+  [[nodiscard]] const Items& items() const { return items_; }
   [[nodiscard]] StateId state() const { return current_.state; }
   [[nodiscard]] Mask unplaced_observers() const { return window_.observers().without(current_.placed); }
   [[nodiscard]] Mask unplaced_mutators() const { return window_.mutators().without(current_.placed); }
   [[nodiscard]] bool has_unplaced_open(std::uint32_t open_class) const {
     return uses_.count(current_.uses, open_class) < window_.open_classes()[open_class].items.size();
+  }
+  // The classes of which that is true. They change only when an open operation is invoked or placed.
+  [[nodiscard]] std::span<const std::uint32_t> unplaced_open_classes() {
+    const std::pair now(current_.uses, window_.opened());
+    if (std::exchange(unplaced_classes_at_, now) == now) return unplaced_classes_;
+    unplaced_classes_.clear();
+    // Classes are numbered by their first invocation.
+    for (std::uint32_t c = 0; c < window_.open_classes().size() && !window_.open_classes()[c].items.empty(); ++c) {
+      if (has_unplaced_open(c)) unplaced_classes_.push_back(c);
+    }
+    return unplaced_classes_;
   }
   [[nodiscard]] bool has_open_removals() const { return removal_class_ != none; }
   // Returns whether an equal operation in flight completes earlier, and is not placed.
@@ -212,6 +230,9 @@ class Linearization {
   Configuration<Mask> current_;
   std::vector<std::uint32_t> order_;
   std::vector<std::uint32_t> longest_order_;
+  std::uint32_t common_size_ = 0;  // The two orders begin with at least so many equal items.
+  std::vector<std::uint32_t> unplaced_classes_;
+  std::pair<UseId, std::uint32_t> unplaced_classes_at_{0, 0};
   EventIndex furthest_completion_ = none;
   std::uint64_t steps_at_furthest_ = 0;
   std::size_t state_limit_ = least_state_limit;

@@ -1,9 +1,9 @@
-// SparingMoves: the moves of the WGL search (wgl.cpp) for a model whose steps are costly, such as a model program.
+// SparingMoves: the moves of the WGL search (wgl.cpp) for a model of one's own, whose steps may be costly.
 //
 // It takes the place of ReducedMoves (wgl_moves.hpp), and asks the model as seldom as it can:
 //
 //   - It asks about a move when the move is chosen, and not when it is listed.
-//   - It tries a move last if the Space is a Guide that advises against it.
+//   - It tries a move last if the Guide advises against it.
 //   - At first it leaves out open operations that have long had no effect. That can lose a legal order, so a search
 //     that gets stuck restarts with all of them.
 //
@@ -26,17 +26,17 @@ template <class Mask>
 class SparingMoves : public MoveStack {
  public:
   SparingMoves(Linearization<Mask>& linearization, const CallTable& /*calls*/, Space& space)
-      : linearization_(linearization), window_(linearization.window()), guide_(dynamic_cast<Guide*>(&space)) {
+      : linearization_(linearization), window_(linearization.window()), guide_(linearization.items(), space) {
     if (window_.open_classes().size() > few_open_classes) idle_tries_.resize(window_.open_classes().size());
   }
 
   // Pushes the moves of a new choice. REQUIRES: the next event completes an operation that is not placed.
   void push_candidates() {
     const std::uint32_t first = size();
-    for (std::uint32_t c = 0; c < window_.open_classes().size(); ++c) {
+    for (const std::uint32_t c : linearization_.unplaced_open_classes()) {
       if (is_idle(c)) {
         has_left_out_ = true;
-      } else if (linearization_.has_unplaced_open(c)) {
+      } else {
         push(Move::Kind::open, c);
       }
     }
@@ -72,6 +72,8 @@ class SparingMoves : public MoveStack {
     idle_tries_.clear();
     has_left_out_ = false;
   }
+
+  [[nodiscard]] std::uint64_t bytes() const { return MoveStack::bytes() + guide_.bytes(); }
 
  private:
   // With no more open classes than this, none is left out.
@@ -110,22 +112,20 @@ class SparingMoves : public MoveStack {
     }
   }
 
-  // After backtracking to before the first invocation of a class, there is nothing of it to leave out.
   [[nodiscard]] bool is_idle(std::uint32_t open_class) const {
-    if (idle_tries_.empty() || window_.open_classes()[open_class].items.empty()) return false;
-    return idle_tries_[open_class] == most_idle_tries;
+    return !idle_tries_.empty() && idle_tries_[open_class] == most_idle_tries;
   }
 
   bool is_unlikely(const Move& move) {
-    if (guide_ == nullptr) return false;
+    if (!guide_.has_advice()) return false;
     waiting_.clear();
     linearization_.unplaced_observers().for_each([&](std::size_t slot) { waiting_.push_back(window_[slot].item); });
-    return guide_->is_unlikely(linearization_.state(), move.next, waiting_, window_.invoked());
+    return guide_.is_unlikely(linearization_.state(), move.next, waiting_, window_.invoked());
   }
 
   Linearization<Mask>& linearization_;
   const Window<Mask>& window_;
-  Guide* const guide_;                    // It is null if the Space gives no advice.
+  Guide guide_;
   std::vector<std::uint32_t> waiting_;    // It is a member only so that `is_unlikely` need not allocate.
   std::vector<std::uint8_t> idle_tries_;  // It has an entry for each open class, or none if no class may be left out.
   bool has_left_out_ = false;

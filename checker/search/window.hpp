@@ -53,6 +53,7 @@ class Window {
   [[nodiscard]] const Mask& earlier_twins(std::size_t slot) const { return earlier_twins_[slot]; }
   [[nodiscard]] const std::vector<OpenClass>& open_classes() const { return open_classes_; }
   [[nodiscard]] std::uint32_t invoked() const { return invoked_; }  // items invoked so far: all below this number
+  [[nodiscard]] std::uint32_t opened() const { return opened_; }    // open items among them
   [[nodiscard]] std::uint64_t bytes() const;
 
  private:
@@ -65,7 +66,7 @@ class Window {
   std::vector<std::uint32_t> slot_of_;  // by item; of open items the open class
   std::vector<bool> observes_;          // by item
   std::uint32_t position_ = 0;
-  std::uint32_t invoked_ = 0;
+  std::uint32_t invoked_ = 0, opened_ = 0;
   std::vector<Slot> slots_;
   std::vector<Mask> earlier_twins_;
   Mask observers_, mutators_;
@@ -124,6 +125,7 @@ void Window<Mask>::forward() {
     leave(i);
   } else if (opens()) {
     open_classes_[slot_of_[i]].items.push_back(i);
+    ++opened_;
   } else {
     enter(i);
   }
@@ -140,6 +142,7 @@ void Window<Mask>::back() {
     enter(i);
   } else if (opens()) {
     open_classes_[slot_of_[i]].items.pop_back();
+    --opened_;
   } else {
     leave(i);
   }

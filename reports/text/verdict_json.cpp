@@ -315,7 +315,8 @@ std::string render_verdict_json(const Conclusion& conclusion) {
     json["observed"].push_back({{"detector", seen.detector}, {"sentence", spoken(seen.sentence)}});
   if (!input.story.empty()) json["story"] = json_list(input.story, spoken);
   if (input.run) write_run(json, *input.run);
-  if (const Timings timings = input.run ? timings_of(*input.history) : Timings(); !timings.empty())
+  if (const Timings timings = input.run ? timings_of(*input.history, conclusion.account()) : Timings();
+      !timings.empty())
     json["timings"] = stored_fields::FieldWriter<Json>::write(timings);
   if (input.online) json["online"] = online_json(*input.online);
   json.update(

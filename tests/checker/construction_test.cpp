@@ -34,11 +34,9 @@ class Construction : public testing::TestWithParam<Case> {};
 TEST_P(Construction, VerdictIsTheOneBuiltIn) {
   const History history = by_construction(GetParam().recipe);
   const auto done = with_any_model(GetParam().recipe.model, {}, [&](const auto& model) {
-    const ModelRules rules{.model = model.name,
-                           .catalogued = true,
-                           .functions = model.functions(),
-                           .accepts = {},
-                           .observer = [&](const Call& call) { return model.observer(call); }};
+    const ModelRules rules{.model = model.name, .functions = model.functions(), .observer = [&](const Call& call) {
+                             return model.observer(call);
+                           }};
     const auto prepared = prepare(history, rules, {.failed_cas = FailedCas::observe});
     EXPECT_TRUE(prepared.ok());
     for (const KeyProblem& key : prepared.value().keys) {

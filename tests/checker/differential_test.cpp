@@ -23,11 +23,9 @@ std::uint64_t histories_per_model() {
 
 template <Model M>
 ModelRules rules_of(const M& model) {
-  return {.model = model.name,
-          .catalogued = true,
-          .functions = model.functions(),
-          .accepts = {},
-          .observer = [model](const Call& call) { return model.observer(call); }};
+  return {.model = model.name, .functions = model.functions(), .observer = [model](const Call& call) {
+            return model.observer(call);
+          }};
 }
 
 struct Tally {

@@ -17,9 +17,7 @@ Items items_of(const History& history) {
   const Kv model;
   const auto prepared = prepare(history,
                                 {.model = Kv::name,
-                                 .catalogued = true,
                                  .functions = Kv::functions(),
-                                 .accepts = {},
                                  .observer = [model](const Call& call) { return model.observer(call); }},
                                 {});
   return prepared.value().keys.at(0).items;

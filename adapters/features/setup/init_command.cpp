@@ -193,9 +193,10 @@ int init_command(const Request& asked, Console& console) {
     const auto chosen = program_starter(asked);
     if (!chosen) return fail(chosen.error(), console);
     const systems::ModelStarter& starter = chosen.value();
-    files[starter.file] = starter.text;
-    const std::string path = (folder / starter.file).string();
-    model_option = " --model-program " + shell_word(starter.command + " " + shell_word(path));
+    for (const auto& [name, text] : starter.files) files[name] = text;
+    std::string command = starter.command;
+    for (const std::string& file : starter.arguments) command += " " + shell_word((folder / file).string());
+    model_option = " --model-program " + shell_word(command);
   }
   const auto paths = write_new_files(folder, files);
   if (!paths) return fail(paths.error(), console);

@@ -66,6 +66,12 @@ ports = {{ client = {} }}   # {}
       client_ports + failover_line(false));
 }
 
+ModelStarter starter_of(std::string command, std::vector<std::string> arguments) {
+  Texts files;
+  for (const std::string& file : arguments) files[file] = starter_text(file);
+  return {.files = std::move(files), .command = std::move(command), .arguments = std::move(arguments)};
+}
+
 }  // namespace
 
 Texts starter_files(const StarterOptions& options) {
@@ -107,13 +113,15 @@ Texts with_decoder(Texts files) {
 }
 
 ModelStarter model_starter(std::string_view language) {
-  if (language == "go") return {.file = "model.go", .text = starter_text("model.go"), .command = "go run"};
+  if (language == "go") {
+    ModelStarter starter = starter_of("go run", {"model.go", "model_protocol.go"});
+    starter.files["model_library.go"] = starter_text("model_library.go");
+    return starter;
+  }
   FL_ASSERT(language == "python");
-  return {.file = "model.py", .text = starter_text("model.py"), .command = "python3"};
+  return starter_of("python3", {"model.py"});
 }
 
-ModelStarter properties_starter() {
-  return {.file = "properties.py", .text = starter_text("properties.py"), .command = "python3"};
-}
+ModelStarter properties_starter() { return starter_of("python3", {"properties.py"}); }
 
 }  // namespace faultline::systems

@@ -18,8 +18,10 @@ template <class Change>
 std::string with_words_changed(const std::string& command, Change change) {
   auto words = words_of(command);
   if (!words) return command;
+  const bool has_program = !is_library(words.value());
   std::vector<std::string> changed;
-  for (const std::string& word : words.value()) changed.push_back(shell_word(change(word, changed.empty())));
+  for (const std::string& word : words.value())
+    changed.push_back(shell_word(change(word, has_program && changed.empty())));
   return join(changed, " ");
 }
 
@@ -68,6 +70,10 @@ Result<std::vector<std::string>> words_of(std::string_view command) {
   return Error::bad_input("--model-program " + escape_controls(command) +
                               (quote == 0 ? ": the command is empty" : ": a quote is not closed"),
                           R"(give a command, as in --model-program "python3 model.py")");
+}
+
+bool is_library(const std::vector<std::string>& words) {
+  return words.size() == 1 && (words.front().ends_with(".so") || words.front().ends_with(".dylib"));
 }
 
 std::string anchored(const std::string& command, const fs::path& here) {

@@ -16,6 +16,9 @@ namespace faultline::model {
 // At least one word. The error is bad_input: the command is empty, or a quote is not closed.
 Result<std::vector<std::string>> words_of(std::string_view command);
 
+// Whether the command is the name of a shared library, which is loaded instead of being started.
+bool is_library(const std::vector<std::string>& words);
+
 // The functions below leave a command as it is if it cannot be split; starting it then says why.
 
 // The command with each file that it names, from the working directory or else from `here`, as {here}/FILE. A file

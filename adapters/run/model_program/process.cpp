@@ -2,18 +2,17 @@
 
 #include <faultline/text.hpp>
 
-#include <fmt/format.h>
-
 #include <fcntl.h>
 #include <poll.h>
 
 #include <array>
+#include <type_traits>
 #include <utility>
 
-#include "adapters/platform/spelling.hpp"
 #include "adapters/platform/system.hpp"
 #include "command.hpp"
-#include "history/base/phrases.hpp"
+#include "library.hpp"
+#include "packing.hpp"
 
 namespace faultline::model {
 namespace {
@@ -23,18 +22,25 @@ constexpr Duration first_answer_limit = std::chrono::seconds(60);
 constexpr Duration exit_limit = std::chrono::seconds(10);
 constexpr int poll_milliseconds = 50;
 constexpr std::size_t longest_answer = std::size_t{16} << 20U;
-constexpr std::size_t longest_log = 2000;
-
-// Appends what can be read without waiting. False at the end of the stream.
-bool read_into(std::string& text, const Descriptor& from) {
-  std::array<char, std::size_t{64} << 10U> chunk;  // NOLINT(cppcoreguidelines-pro-type-member-init): read() fills it.
-  const ssize_t count = ::read(from.get(), chunk.data(), chunk.size());
-  if (count > 0) text.append(chunk.data(), static_cast<std::size_t>(count));
-  return count > 0 || (count < 0 && (errno == EAGAIN || errno == EINTR));
-}
 
 std::function<bool()> when_interrupted() {
   return [before = interrupts()] { return interrupts() > before; };
+}
+
+// Calls `ask` with the program or the library that the command names.
+template <class Ask>
+std::invoke_result_t<Ask, ModelChannel&> with_model(const std::string& command, std::function<bool()> gives_up,
+                                                    const Ask& ask, Duration answer_limit = usual_answer_limit) {
+  auto words = words_of(command);
+  if (!words) return words.error();
+  if (!is_library(words.value())) {
+    ModelProcess process(std::move(words).value(), std::move(gives_up), answer_limit);
+    return ask(process);
+  }
+  const auto bytes = run_with_library(words.value().front(), gives_up, answer_limit,
+                                      [&ask](ModelChannel& library) { return packed(ask(library)); });
+  if (!bytes) return bytes.error();
+  return unpacked<std::invoke_result_t<Ask, ModelChannel&>>(bytes.value());
 }
 
 }  // namespace
@@ -56,32 +62,24 @@ Result<void> ModelProcess::start() {
   child_ = std::move(child).value();
   input_ = std::move(input).value();
   output_ = std::move(output.value().reading);
-  errors_ = std::move(errors.value().reading);
-  for (const Descriptor* own : {&input_.writing, &output_, &errors_}) ::fcntl(own->get(), F_SETFL, O_NONBLOCK);
+  for (const Descriptor* own : {&input_.writing, &output_, &errors.value().reading})
+    ::fcntl(own->get(), F_SETFL, O_NONBLOCK);
+  log_.open(std::move(errors.value().reading));
   return {};
 }
 
 void ModelProcess::end() {
   child_.end();
-  read_log();
-  for (Descriptor* own : {&input_.reading, &input_.writing, &output_, &errors_}) own->reset();
+  log_.close();
+  for (Descriptor* own : {&input_.reading, &input_.writing, &output_}) own->reset();
   received_.clear();
   outgoing_.clear();
   sent_ = announced_ = 0;
 }
 
-void ModelProcess::read_log() {
-  if (errors_ && !read_into(log_, errors_)) errors_.reset();
-  if (log_.size() > longest_log) log_.erase(0, log_.size() - longest_log);
-}
-
 Error ModelProcess::failure(const std::string& what, std::string remedy) {
   end();
-  std::string message = what;
-  for (const std::string& line : split(log_, '\n')) {
-    if (!line.empty()) message += "\n  | " + harmless_line(line);
-  }
-  return Error::environment(std::move(message), std::move(remedy));
+  return log_.failure(what, std::move(remedy));
 }
 
 // A program may close its output a moment before it exits, and its status is worth waiting for.
@@ -89,14 +87,13 @@ Error ModelProcess::ended() {
   const Stopwatch since;
   bool has_exited = false;
   while (!has_exited && since.elapsed() < exit_limit && !gives_up_()) {
-    read_log();
+    log_.read();
     has_exited = child_.exits_within(std::chrono::milliseconds(poll_milliseconds));
   }
   const char* const remedy = "it has to answer every request, until its input ends";
   if (!has_exited) return failure("closed its standard output", remedy);
   const ChildEnd exit = child_.end();
-  if (exit.signal != 0) return failure(fmt::format("was killed by signal {}", exit.signal), remedy);
-  return failure(fmt::format("exited with status {}", exit.exit_code), remedy);
+  return failure(end_text(exit), remedy);
 }
 
 bool ModelProcess::transfer() {
@@ -107,10 +104,10 @@ bool ModelProcess::transfer() {
     if (2 * sent_ >= outgoing_.size()) outgoing_.erase(0, std::exchange(sent_, 0));
   }
   std::array<pollfd, 3> pipes{{{.fd = output_.get(), .events = POLLIN, .revents = 0},
-                               {.fd = errors_.get(), .events = POLLIN, .revents = 0},
+                               {.fd = log_.descriptor(), .events = POLLIN, .revents = 0},
                                {.fd = outgoing_.empty() ? -1 : input_.writing.get(), .events = POLLOUT, .revents = 0}}};
   if (::poll(pipes.data(), pipes.size(), poll_milliseconds) <= 0) return true;
-  if (pipes[1].revents != 0) read_log();
+  if (pipes[1].revents != 0) log_.read();
   return pipes[0].revents == 0 || read_into(received_, output_);
 }
 
@@ -148,41 +145,38 @@ Result<std::string> ModelProcess::exchange(const std::string& line) {
 
 Result<VerifiedVerdict> check(const std::string& command, const History& history, const CheckOptions& options,
                               bool wants_certificate) {
-  auto words = words_of(command);
-  if (!words) return words.error();
-  ModelProcess process(std::move(words).value(), [&options] { return is_overdue(options); });
-  return check_with_program(history, process, options, wants_certificate);
+  const auto ask = [&](ModelChannel& model) {
+    CheckOptions own = options;
+    // The process of a library does not have the terminal.
+    if (dynamic_cast<ModelProcess*>(&model) == nullptr) own.progress = {};
+    return check_with_program(history, model, std::move(own), wants_certificate);
+  };
+  bool has_given_up = false;
+  auto checked = with_model(command, [&] { return has_given_up = is_overdue(options); }, ask);
+  if (!checked && has_given_up) return stopped_verdict(history, options);
+  return checked;
 }
 
 Result<Verification> verify(const std::string& command, const History& history, const Certificate& certificate) {
-  auto words = words_of(command);
-  if (!words) return words.error();
-  ModelProcess process(std::move(words).value(), when_interrupted());
-  return verify_with_program(history, certificate, process);
+  return with_model(command, when_interrupted(),
+                    [&](ModelChannel& model) { return verify_with_program(history, certificate, model); });
 }
 
 Result<ProgramAbilities> abilities(const std::string& command, Duration time_limit) {
-  auto words = words_of(command);
-  if (!words) return words.error();
   const Stopwatch since;
   const auto is_interrupted = when_interrupted();
-  ModelProcess process(std::move(words).value(), [&] { return is_interrupted() || since.elapsed() > time_limit; });
-  return abilities_of_program(process);
+  return with_model(command, [&] { return is_interrupted() || since.elapsed() > time_limit; }, &abilities_of_program);
 }
 
 Result<std::vector<PropertyResult>> check_properties(const std::string& command, const History& history,
                                                      const Verdict& verdict, std::function<bool()> gives_up) {
-  auto words = words_of(command);
-  if (!words) return words.error();
-  ModelProcess process(std::move(words).value(), std::move(gives_up), Duration::max());
-  return check_properties_with_program(history, verdict, process);
+  const auto ask = [&](ModelChannel& model) { return check_properties_with_program(history, verdict, model); };
+  return with_model(command, std::move(gives_up), ask, Duration::max());
 }
 
 Result<Proposal> propose(const std::string& command, std::uint64_t seed, std::uint64_t wanted) {
-  auto words = words_of(command);
-  if (!words) return words.error();
-  ModelProcess process(std::move(words).value(), when_interrupted());
-  return propose_operations(process, seed, wanted);
+  return with_model(command, when_interrupted(),
+                    [&](ModelChannel& model) { return propose_operations(model, seed, wanted); });
 }
 
 }  // namespace faultline::model

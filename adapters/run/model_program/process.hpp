@@ -10,14 +10,17 @@
 
 #include "adapters/platform/child.hpp"
 #include "checker/program/program.hpp"
+#include "model_output.hpp"
 
 namespace faultline::model {
+
+inline constexpr Duration usual_answer_limit = std::chrono::seconds(10);
 
 class ModelProcess final : public ModelChannel {
  public:
   // `gives_up` is polled during each wait. REQUIRES: there is a word.
   ModelProcess(std::vector<std::string> words, std::function<bool()> gives_up,
-               Duration answer_limit = std::chrono::seconds(10))
+               Duration answer_limit = usual_answer_limit)
       : words_(std::move(words)), gives_up_(std::move(gives_up)), answer_limit_(answer_limit) {}
   ~ModelProcess() override { end(); }
 
@@ -30,7 +33,6 @@ class ModelProcess final : public ModelChannel {
   void end();
   // Waits briefly for the pipes. False if the program has closed its output.
   bool transfer();
-  void read_log();
   Error ended();
   Error failure(const std::string& what, std::string remedy);
 
@@ -40,14 +42,14 @@ class ModelProcess final : public ModelChannel {
   Child child_;
   // Both ends of its input stay open here, so that writing to a program that has ended raises no SIGPIPE.
   StreamEnds input_;
-  Descriptor output_, errors_;
+  Descriptor output_;
   std::string outgoing_, received_;
   std::size_t sent_ = 0;       // The bytes of outgoing_ that the program has been given.
   std::size_t announced_ = 0;  // Lines that exchange() need not send.
-  std::string log_;            // The end of its standard error.
+  ErrorLog log_;
 };
 
-// The functions of checker/program/program.hpp for a command. They give up when this process is interrupted.
+// The functions of checker/program/program.hpp for a command, which may name a shared library. They give up when this process is interrupted.
 Result<VerifiedVerdict> check(const std::string& command, const History& history, const CheckOptions& options,
                               bool wants_certificate);
 Result<Verification> verify(const std::string& command, const History& history, const Certificate& certificate);

@@ -95,6 +95,7 @@ Result<void> judge_properties(ReportInput& input, const std::string& model_progr
   // The verdict is then unknown already: the history was not read, or this very program did not answer in time.
   const bool cannot_ask = input.history->empty() || input.verdict->model == program_model;
   if (cannot_ask && !input.verdict->unfinished.empty()) return {};
+  if (input.verdict->model == program_model && !input.verdict->has_program_properties) return {};
   console.log("asking the model program for its properties");
 
   // Without a time limit, a program that hangs must still end the check.

@@ -163,6 +163,39 @@ TEST(OwnModel, ItsCertificateHoldsOnlyForItsRules) {
   EXPECT_EQ(verify(impostor, history, stored).value().outcome, Verification::Outcome::rejected);
 }
 
+TEST(OwnModel, ALongViolationIsExplainedAndConfirmed) {
+  History history;
+  for (int round = 0; round < 1500; ++round) {
+    const OperationIndex first = history.invoke(0, "inc"), second = history.invoke(1, "inc");
+    history.ok(first, 2 * round + 2);
+    history.ok(second, 2 * round + (round == 1400 ? 2 : 1));
+  }
+  const VerifiedVerdict checked = check_and_verify(history, RunningTotal{}).value();
+  ASSERT_EQ(checked.verdict.kind, VerdictKind::invalid);
+  EXPECT_TRUE(checked.certificate_verified);
+  EXPECT_EQ(checked.verdict.anomalies.front().culprit / 2, 1400U);
+}
+
+// Earlier releases relaxed the changes of a core too, and claimed the prefix with the most operations.
+TEST(OwnModel, AStoredCoreWithRelaxedChangesAndALongerPrefixIsConfirmed) {
+  History history;
+  const OperationIndex relaxed = history.invoke(0, "exchange", 9), early = history.invoke(1, "exchange", 1);
+  const OperationIndex second = history.invoke(2, "exchange", 2), third = history.invoke(3, "exchange", 3),
+                       fourth = history.invoke(4, "exchange", 4);
+  history.ok(early, {});
+  history.ok(second, {});
+  history.ok(third, 2);
+  history.ok(fourth, 3);
+  history.ok(relaxed, 4);
+  const KeyProof proof{.kind = VerdictKind::invalid,
+                       .order = {second, third, fourth},
+                       .core = {early, second, third, fourth},
+                       .context = {relaxed}};
+  const Certificate stored = make_certificate(history, "cell", {}, VerdictKind::invalid, {proof});
+  const Verification verified = verify(Exchanger{}, history, stored).value();
+  EXPECT_EQ(verified.outcome, Verification::Outcome::confirmed) << verified.reason;
+}
+
 History random_exchanges(Rng& rng, std::string_view f) {
   const auto some_value = [&rng] { return rng.below(2) == 0 ? Value() : Value(rng.below(2)); };
   History history = one_after_another(f, {{0, {}}});

@@ -35,10 +35,9 @@ History beginning_of(const History& history, std::size_t events) {
 // By trying all orders.
 bool linearizable(const History& history, std::string_view name, const CheckOptions& options) {
   const auto found = with_any_model(name, {}, [&](const auto& model) {
-    const ModelRules rules{
-        .model = model.name, .catalogued = true, .functions = model.functions(), .observer = [&](const Call& call) {
-          return model.observer(call);
-        }};
+    const ModelRules rules{.model = model.name, .functions = model.functions(), .observer = [&](const Call& call) {
+                             return model.observer(call);
+                           }};
     const auto prepared = prepare(history, rules, options);
     EXPECT_TRUE(prepared.ok());
     for (const KeyProblem& key : prepared.value().keys) {

@@ -86,7 +86,7 @@ template <Model M>
 void compare(const M& model, std::uint64_t seed, Compared& compared) {
   Rng rng = Rng(seed).fork(model.name);
   const History history = test::tiny_history(model.name, rng, 7);
-  const ModelRules rules{.model = model.name, .functions = model.functions(), .accepts = {}, .observer = {}};
+  const ModelRules rules{.model = model.name, .functions = model.functions(), .observer = {}};
   const auto prepared = prepare(history, rules, {.failed_cas = FailedCas::observe});
   ASSERT_TRUE(prepared.ok());
   if (prepared.value().keys.empty()) return;

@@ -28,11 +28,7 @@ CheckOptions options_of(const Value& entry) {
 template <Model M>
 void explain_and_prove(const M& model, const History& history, const CheckOptions& options) {
   const ModelView view = view_of(model, std::string(model.name), options.initial);
-  const ModelRules rules{.model = model.name,
-                         .catalogued = true,
-                         .functions = model.functions(),
-                         .accepts = {},
-                         .observer = view.observer};
+  const ModelRules rules{.model = model.name, .functions = model.functions(), .observer = view.observer};
   const auto prepared = prepare(history, rules, options);
   ASSERT_TRUE(prepared.ok()) << prepared.error().to_string();
   const Engine engine = [&](const Items& items, const Budget& budget) { return search_generic(items, model, budget); };

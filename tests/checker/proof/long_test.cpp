@@ -114,11 +114,7 @@ struct Explained {
 Explained explain_with_generic_engine(const History& history) {
   const CasRegister model;
   const ModelView view = view_of(model, "cas-register", {});
-  const ModelRules rules{.model = "cas-register",
-                         .catalogued = true,
-                         .functions = CasRegister::functions(),
-                         .accepts = {},
-                         .observer = view.observer};
+  const ModelRules rules{.model = "cas-register", .functions = CasRegister::functions(), .observer = view.observer};
   const auto prepared = prepare(history, rules, {});
   FL_ASSERT(prepared.ok());
   const Items& items = prepared.value().keys[0].items;
@@ -173,11 +169,7 @@ TEST(LongHistory, WithoutBudgetTheCoreIsLargeButTrue) {
   const History history = Clients({.operations = 300, .values = 0}, 1).with_stale_read();
   const CasRegister model;
   const ModelView view = view_of(model, "cas-register", {});
-  const ModelRules rules{.model = "cas-register",
-                         .catalogued = true,
-                         .functions = CasRegister::functions(),
-                         .accepts = {},
-                         .observer = view.observer};
+  const ModelRules rules{.model = "cas-register", .functions = CasRegister::functions(), .observer = view.observer};
   const auto prepared = prepare(history, rules, {});
   const Items& items = prepared.value().keys[0].items;
   const Engine engine = [&](const Items& some, const Budget& budget) { return search_generic(some, model, budget); };
@@ -209,7 +201,8 @@ TEST(OwnModel, IsExplainedWithoutKnowledgeOfItsCalls) {
   const History history =
       parse_history("0 invoke trip\n0 ok trip\n1 invoke look\n1 ok look true\n1 invoke look\n1 ok look false\n");
   const ModelView view = view_of(Latch(), "latch", {});
-  const auto prepared = prepare(history, {.model = "latch", .functions = {}, .accepts = {}, .observer = {}}, {});
+  const std::vector<FunctionSpec> functions{{.f = "trip", .returns = true}, {.f = "look", .returns = true}};
+  const auto prepared = prepare(history, {.model = "latch", .functions = functions, .observer = {}}, {});
   ASSERT_TRUE(prepared.ok());
   const Items& items = prepared.value().keys[0].items;
   const Engine engine = [&](const Items& some, const Budget&) { return plain_engine(view, some); };

@@ -45,7 +45,7 @@ ModelView view_by_name(std::string_view model, const Value& initial) {
 
 Judged judge(const History& history, std::string_view model, const CheckOptions& options, const Budget& budget) {
   const ModelView view = view_by_name(model, options.initial);
-  ModelRules rules{.model = model, .catalogued = true, .functions = {}, .accepts = {}, .observer = view.observer};
+  ModelRules rules{.model = model, .functions = {}, .observer = view.observer};
   FL_ASSERT(with_any_model(model, ModelOptions{.initial = options.initial}, [&](const auto& concrete) {
               rules.functions = concrete.functions();
               return true;

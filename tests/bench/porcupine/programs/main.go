@@ -1,11 +1,9 @@
-// The same models as model programs for Faultline, and as models for Porcupine.
+// Porcupine with the models that Faultline gets as model programs.
 //
-// usage: programs serve list|semaphore plain|preview
+// usage: programs list|semaphore plain|preview TIME_LIMIT FILE
 //
-//	programs check list|semaphore plain|preview TIME_LIMIT FILE
-//
-// With `preview`, a model sees the operations first, and merges states or skips operations. `check` reads JSON lines,
-// and prints Porcupine's verdict: valid, invalid or unknown.
+// With `preview`, a model sees the operations first, and merges states or skips operations. It reads JSON lines, and
+// prints Porcupine's verdict: valid, invalid or unknown.
 package main
 
 import (
@@ -18,21 +16,11 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// An operation has the members that the requests `step` and `preview` give it.
-type operation[V, R any] struct {
-	ID      int
-	F, Type string
-	Value   V
-	Result  R
-}
-
 type model[S, V, R any] interface {
 	kinds() map[string]string
 	initial() S
 	// step reports whether the operation is possible, with its recorded result.
 	step(S, *operation[V, R]) (S, bool)
-	// read is the only result that a read can have, which spares Faultline one request for each recorded result.
-	read(S) R
 	equal(S, S) bool
 	hash(S) uint64
 	// preview returns the ids of the operations to skip.
@@ -43,40 +31,6 @@ type model[S, V, R any] interface {
 func must(err error) {
 	if err != nil {
 		log.Fatal(err)
-	}
-}
-
-func serve[S, V, R any](m model[S, V, R], previews bool) {
-	input, output := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
-	kinds := m.kinds()
-	for input.More() {
-		var asked struct {
-			operation[V, R]
-			Ask        string
-			State      S
-			Merge      bool
-			Operations []*operation[V, R]
-		}
-		must(input.Decode(&asked))
-		answer := map[string]any{"id": asked.ID}
-		if asked.Ask == "start" {
-			answer["state"], answer["operations"], answer["preview"] = m.initial(), kinds, previews
-		} else if asked.Ask == "preview" {
-			answer["skip"] = m.preview(asked.Operations)
-		} else if kinds[asked.F] == "read" {
-			answer["result"] = m.read(asked.State)
-		} else if next, possible := m.step(asked.State, &asked.operation); !possible {
-			answer["refused"] = "it has another result"
-		} else {
-			if asked.Merge {
-				next = m.merge(next)
-			}
-			answer["state"] = next
-			if kinds[asked.F] == "update" {
-				answer["accepted"] = true
-			}
-		}
-		must(output.Encode(answer))
 	}
 }
 
@@ -139,29 +93,22 @@ func check[S, V, R any](m model[S, V, R], previews bool, limit time.Duration, pa
 }
 
 func run[S, V, R any](m model[S, V, R]) {
-	previews := os.Args[3] == "preview"
-	if os.Args[1] == "serve" {
-		serve(m, previews)
-		return
-	}
-	limit, err := time.ParseDuration(os.Args[4])
+	limit, err := time.ParseDuration(os.Args[3])
 	must(err)
 	verdicts := map[porcupine.CheckResult]string{
 		porcupine.Ok: "valid\n", porcupine.Illegal: "invalid\n", porcupine.Unknown: "unknown\n",
 	}
-	_, err = os.Stdout.WriteString(verdicts[check(m, previews, limit, os.Args[5])])
+	_, err = os.Stdout.WriteString(verdicts[check(m, os.Args[2] == "preview", limit, os.Args[4])])
 	must(err)
 }
 
 func main() {
-	count := len(os.Args)
-	isUsable := count == 4 && os.Args[1] == "serve" || count == 6 && os.Args[1] == "check"
 	switch {
-	case isUsable && os.Args[2] == "list":
+	case len(os.Args) == 5 && os.Args[1] == "list":
 		run[[]int, int, []int](&list{})
-	case isUsable && os.Args[2] == "semaphore":
+	case len(os.Args) == 5 && os.Args[1] == "semaphore":
 		run[permits, int, *int](semaphore{})
 	default:
-		log.Fatal("usage: programs serve|check list|semaphore plain|preview [TIME_LIMIT FILE]")
+		log.Fatal("usage: programs list|semaphore plain|preview TIME_LIMIT FILE")
 	}
 }

@@ -1,5 +1,13 @@
 package main
 
+// An operation has the members that the requests `step` and `preview` give it.
+type operation[V, R any] struct {
+	ID      int
+	F, Type string
+	Value   V
+	Result  R
+}
+
 func equalInts(a, b []int) bool {
 	if len(a) != len(b) {
 		return false
@@ -34,7 +42,6 @@ func (*list) kinds() map[string]string {
 	return map[string]string{"append": "write", "trim": "write", "read": "read"}
 }
 func (*list) initial() []int          { return []int{} }
-func (*list) read(state []int) []int  { return state }
 func (*list) equal(a, b []int) bool   { return equalInts(a, b) }
 func (*list) hash(state []int) uint64 { return hashInts(0, state) }
 
@@ -89,7 +96,6 @@ func (semaphore) kinds() map[string]string {
 	return map[string]string{"acquire": "update", "release": "update", "expire": "write"}
 }
 func (semaphore) initial() permits            { return permits{Held: []int{}} }
-func (semaphore) read(permits) *int           { panic("a semaphore has no reads") }
 func (semaphore) equal(a, b permits) bool     { return a.Last == b.Last && equalInts(a.Held, b.Held) }
 func (semaphore) hash(state permits) uint64   { return hashInts(state.Last, state.Held) }
 func (semaphore) merge(state permits) permits { return state }

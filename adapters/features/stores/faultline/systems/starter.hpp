@@ -33,8 +33,9 @@ Texts starter_files(const StarterOptions& options);
 Texts with_decoder(Texts files);
 
 struct ModelStarter {
-  std::string file, text;
-  std::string command;  // The file's path follows it.
+  Texts files;
+  std::string command;
+  std::vector<std::string> arguments;  // The files whose paths follow the command.
 };
 // A model program for the example server. REQUIRES: the language is python or go.
 ModelStarter model_starter(std::string_view language);
