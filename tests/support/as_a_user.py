@@ -63,7 +63,7 @@ class AsAUser(unittest.TestCase):
 
     def expect_nothing_left(self):
         self.eventually(lambda: not self.processes(), self.processes)
-        self.assertEqual(list(self.folder.glob('state/*')), [])
+        self.assertEqual([file for file in self.folder.glob('state/*') if not file.name.startswith('ssh_config-')], [])
 
     def write(self, name, text):
         (self.folder / name).parent.mkdir(parents=True, exist_ok=True)

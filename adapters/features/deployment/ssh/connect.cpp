@@ -159,8 +159,8 @@ Result<void> check_host_key(ssh_session session, const Address& address) {
   }
   if (is_listed) return {};
   if (!address.host_key_files.empty()) return wrong_host_key(session, address, address.host_key_files);
-  // libssh would look for the host's own name.
-  if (!address.host_key_alias.empty()) return unknown_host_key(session, address);
+  // For an alias, libssh would look for the host's own name.
+  if (address.has_all_host_keys || !address.host_key_alias.empty()) return unknown_host_key(session, address);
   const std::string file = known_hosts_file(address);
   switch (ssh_session_is_known_server(session)) {
     case SSH_KNOWN_HOSTS_OK: return {};

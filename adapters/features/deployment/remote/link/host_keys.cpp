@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <sstream>
+
+#include <faultline/text.hpp>
 
 #include "adapters/live/local/spawn.hpp"
 #include "history/base/phrases.hpp"
@@ -34,9 +37,9 @@ namespace {
 // The log goes to standard output, apart from that of a jump host's ssh. ssh can open it by name only as a pipe.
 Result<CommandResult> log_in_with_openssh(const ssh::Address& address, const std::vector<std::string>& arguments) {
   std::vector<std::string> command{"/bin/sh", "-c", R"("$@" | cat)", "sh", "ssh", "-v", "-aTx", "-E", "/dev/stdout"};
-  for (const char* option : {"BatchMode=yes", "StrictHostKeyChecking=yes", "PreferredAuthentications=publickey",
-                             "ControlPath=none", "ClearAllForwardings=yes", "FingerprintHash=sha256",
-                             "RemoteCommand=none", "PermitLocalCommand=no", "UpdateHostKeys=no", "AddKeysToAgent=no"})
+  for (const char* option : {"BatchMode=yes", "PreferredAuthentications=publickey", "ControlPath=none",
+                             "ClearAllForwardings=yes", "FingerprintHash=sha256", "RemoteCommand=none",
+                             "PermitLocalCommand=no", "UpdateHostKeys=no", "AddKeysToAgent=no"})
     command.insert(command.end(), {"-o", option});
   const Duration limit = address.connect_timeout.value_or(std::chrono::seconds(10));
   command.insert(command.end(), {"-o", "ConnectTimeout=" + std::to_string(limit / std::chrono::seconds(1))});
@@ -45,55 +48,75 @@ Result<CommandResult> log_in_with_openssh(const ssh::Address& address, const std
   return run_command(command, "", "", limit + std::chrono::seconds(20));
 }
 
-std::optional<Error> refusal_by_node(const ssh::Address& address, const std::string& log) {
-  const ssh::Refusal refusal = ssh::refusal_in(log.substr(0, log.find("Authenticated to ")));
-  // If the host has a listed key, libssh's own connection finds out whether that has changed or is revoked.
-  if (refusal == ssh::Refusal::host_key && address.host_keys.empty()) {
-    return Error::bad_input("unknown host key: it has no valid certificate of a @cert-authority, and is not in " +
-                                address.known_hosts.string(),
-                            "renew the host's certificate, or log in to it with `ssh` and verify its key");
-  }
-  if (refusal != ssh::Refusal::login) return std::nullopt;
-  return Error::bad_input("refused key: the server does not accept any key that `ssh` offers",
-                          "add the public key to ~/.ssh/authorized_keys on the node, or name another key or user");
-}
+// What the log of `ssh -v` shows.
+struct Handshake {
+  std::optional<ssh::HostKey> key;  // that the host has shown; of a certificate, the key in it
+  bool is_trusted = false;
+  std::string complaint;
+};
 
-std::optional<ssh::HostKey> certified_key_in(const std::string& log) {
-  std::optional<ssh::HostKey> shown;
-  for (const std::string& line : split(log, '\n')) {
-    constexpr std::string_view certificate = "debug1: Server host certificate: ";
-    if (!shown && line.starts_with(certificate)) {
-      ssh::HostKey& key = shown.emplace();
-      std::istringstream(line.substr(certificate.size())) >> key.type >> key.key;
+// ssh takes the new session keys into use only after it has verified the host's key.
+Handshake handshake_in(const std::string& log) {
+  constexpr std::size_t quoted_lines = 3;
+  Handshake handshake;
+  std::vector<std::string> complaints;
+  for (std::string& line : split(log, '\n')) {
+    if (line.ends_with('\r')) line.pop_back();
+    for (const std::string_view start : {"debug1: Server host key: ", "debug1: Server host certificate: "}) {
+      if (handshake.key || !line.starts_with(start)) continue;
+      ssh::HostKey& key = handshake.key.emplace();
+      std::istringstream(line.substr(start.size())) >> key.type >> key.key;
       key.type = key.type.substr(0, key.type.find("-cert-"));
       key.key = key.key.substr(0, key.key.find(','));
     }
-    if (line.starts_with("debug1: Host '") && line.find("' is known and matches the ") != line.npos) return shown;
+    handshake.is_trusted = line == "debug1: SSH2_MSG_NEWKEYS received";
+    if (handshake.is_trusted) break;
+    if (line.empty() || line.starts_with("debug") || line.starts_with("OpenSSH_") || line.starts_with('@')) continue;
+    complaints.push_back(escape_controls(line));
+    if (complaints.size() > quoted_lines) complaints.erase(complaints.begin());
   }
-  return std::nullopt;
+  handshake.complaint = join(complaints, " ");
+  return handshake;
+}
+
+Result<ssh::HostKey> accepted_key_in(const std::string& log) {
+  const Handshake handshake = handshake_in(log);
+  const ssh::Refusal refusal = ssh::refusal_in(log.substr(0, log.find("Authenticated to ")));
+  if (refusal == ssh::Refusal::login)
+    return Error::bad_input("refused key: the server does not accept any key that `ssh` offers",
+                            "add the public key to ~/.ssh/authorized_keys on the node, or name another key or user");
+  if (handshake.is_trusted && handshake.key) return *handshake.key;
+  if (handshake.is_trusted)
+    return Error::bad_input("`ssh` trusts it without a host key, which libssh cannot do",
+                            "turn GSSAPIKeyExchange off for it");
+  if (handshake.key || refusal != ssh::Refusal::none)
+    return Error::bad_input("`ssh` does not trust its host key: " + handshake.complaint,
+                            "log in to it with `ssh` and verify its key, or renew its key or certificate");
+  return Error::environment("cannot connect: " + handshake.complaint,
+                            "check that the node is up and its sshd listens there");
 }
 
 }  // namespace
 
-CertificateCheck check_host_certificate(const ssh::Address& address, const std::vector<std::string>& arguments) {
+Result<ssh::HostKey> host_key_accepted_by_openssh(const ssh::Address& address,
+                                                  const std::vector<std::string>& arguments) {
   static std::mutex mutex;
-  static std::map<std::vector<std::string>, ssh::HostKey> certified;
+  static std::map<std::vector<std::string>, ssh::HostKey> accepted;
   static std::map<std::string, Error> refusing_proxies;
   const std::lock_guard lock(mutex);
-  if (certified.contains(arguments)) return {.key = certified.at(arguments)};
-  if (refusing_proxies.contains(address.proxy_name)) return {.refusal = refusing_proxies.at(address.proxy_name)};
+  if (accepted.contains(arguments)) return accepted.at(arguments);
+  if (refusing_proxies.contains(address.proxy_name)) return refusing_proxies.at(address.proxy_name);
 
   const auto ran = log_in_with_openssh(address, arguments);
-  if (!ran) return {};
-  CertificateCheck check{certified_key_in(ran.value().output), refusal_by_node(address, ran.value().output)};
-  if (check.refusal) return check;
-  if (check.key) {
-    certified.emplace(arguments, *check.key);
-  } else if (!address.proxy_command.empty()) {
-    check.refusal = ssh::proxy_refusal(address, ran.value().errors);
-    if (check.refusal) refusing_proxies.emplace(address.proxy_name, *check.refusal);
+  if (!ran) return ran.error();
+  auto key = accepted_key_in(ran.value().output);
+  if (key) {
+    accepted.emplace(arguments, key.value());
+  } else if (const auto refusal =
+                 address.proxy_command.empty() ? std::nullopt : ssh::proxy_refusal(address, ran.value().errors)) {
+    return refusing_proxies.emplace(address.proxy_name, *refusal).first->second;
   }
-  return check;
+  return key;
 }
 
 }  // namespace faultline::live::remote

@@ -40,7 +40,7 @@ using Json = nlohmann::json;
 // Hides the values of secrets in what is shown.
 std::string masked(std::string text, const std::vector<std::string>& secrets);
 
-// With what ~/.ssh/config says where the inventory is silent.
+// With what ssh's configuration says where the inventory is silent.
 Result<InventoryNode> with_ssh_config(InventoryNode node);
 
 // The agent program of this build, and its checksum.

@@ -124,7 +124,7 @@ class SshLogins(OnHosts):
         self.configure('IdentityFile ./k1')
         self.assertEqual(self.seen_by_sshd(LOG_IN, 3, 'refused key'), self.seen_by_sshd(SSH, 255))
         self.write('known', '@cert-authority * ' + self.read('k1.pub'))
-        self.assertEqual(self.seen_by_sshd(LOG_IN, 3, 'unknown host key'), (1, []))
+        self.assertEqual(self.seen_by_sshd(LOG_IN, 3, 'does not trust its host key'), (1, []))
 
     def test_a_jump_host_that_refuses_is_named_and_tried_once_for_all_nodes(self):
         self.inventory(node='address = "db{n}"')

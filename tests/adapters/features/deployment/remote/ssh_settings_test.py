@@ -66,7 +66,7 @@ class SshSettings(OnHosts):
         self.on(1, f'/usr/sbin/sshd -f /root/sshd.conf -p 2222 -o HostCertificate={self.folder}/host-cert.pub')
         self.expect_login(self.key, self.known, 'Port 2222')
         self.sh('echo "@cert-authority * $(cat other.pub)" >known')
-        self.expect_refusal('unknown host key.*@cert-authority', self.key, self.known, 'Port 2222')
+        self.expect_refusal('does not trust its host key', self.key, self.known, 'Port 2222')
 
     def test_a_proxy_command_gets_its_tokens(self):
         self.on(1, 'nft add rule inet theirs input ip saddr 10.77.0.254 tcp dport 22 drop')

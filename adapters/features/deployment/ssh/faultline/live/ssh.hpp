@@ -52,6 +52,7 @@ struct Address {
   std::string proxy_name;                   // "the jump host bastion"; equal for the nodes that share it
   std::string host_key_alias;
   std::vector<std::string> host_key_files;  // the known-hosts files that list a key for this host
+  bool has_all_host_keys = false;           // no key beside `host_keys` is trusted
   std::optional<Error> refusal;             // OpenSSH has already been refused, so connect() does not try again
 
   // "root@10.0.0.1:22".
