@@ -1,5 +1,7 @@
 // A client that is a table of HTTP requests.
 
+#include <set>
+
 #include "adapters/live/http/connection.hpp"
 #include "adapters/live/secrets/masking.hpp"
 #include "channel.hpp"
@@ -102,8 +104,20 @@ class Requests final : public Channel {
     }
   }
 
-  Answer answer_of(const http::Exchange& exchange, const Question& question, const Mapping& mapping) const {
+  // Whether a broken connection may have taken away the part of a 2xx that says that a change was refused.
+  bool may_have_lost_error(const http::Exchange& exchange, const Question& question, const Mapping& mapping) {
+    const std::string& body = exchange.reply.body;
+    if (exchange.reply.status / 100 != 2 || has_result(question)) return false;
+    if (body.empty()) return exchange.may_be_cut && (!mapping.error.empty() || replied_with_body_.contains(question.f));
+    replied_with_body_.insert(question.f);
+    return exchange.may_be_cut && (body.starts_with('{') || body.starts_with('[')) && may_be_beginning(body);
+  }
+
+  Answer answer_of(const http::Exchange& exchange, const Question& question, const Mapping& mapping) {
     const http::Reply& reply = exchange.reply;
+    if (may_have_lost_error(exchange, question, mapping))
+      return {.error =
+                  "the server closed the connection before the body of a reply without Content-Length was complete"};
     // Unless an empty body is how this server says that a key is absent.
     if (exchange.may_be_cut && reply.body.empty() && reply.status / 100 == 2 && has_result(question) &&
         !mapping.absent.empty() && !mapping.absent.contains(reply.status))
@@ -131,6 +145,7 @@ class Requests final : public Channel {
   const Site site_;
   const FindSite find_;
   std::map<std::string, std::shared_ptr<http::Connection>> connections_;
+  std::set<std::string> replied_with_body_;  // the changes for which a 2xx has had one
 };
 
 }  // namespace

@@ -31,6 +31,11 @@ class Store(http.server.BaseHTTPRequestHandler):
         is_troubled = next(store.requests) % 7 == 6
         if store.manner == 'errors' and is_troubled:
             return self.reply(200, json.dumps({'rows': [], 'results': [{'Error': 'no quorum'}]}))
+        if store.manner == 'cuts refusals' and self.command == 'PUT':
+            self.close_connection = True
+            if not is_troubled:
+                store.data[self.path] = written
+            return self.wfile.write(b'HTTP/1.1 200 -\r\n\r\n' + (next(store.cut_bodies) if is_troubled else b'{"stored":true}'))
         if store.manner == 'forgets':
             return self.reply(200 if self.command == 'PUT' else 404)
         if self.command == 'PUT':
@@ -50,6 +55,7 @@ class HttpTables(AsAUser):
     def serve(self, manner):
         store = http.server.ThreadingHTTPServer(('127.0.0.1', 0), Store)
         store.manner, store.data, store.headers, store.requests = manner, {}, [], itertools.count()
+        store.cut_bodies = itertools.cycle((b'', b'{"err'))
         threading.Thread(target=store.serve_forever, daemon=True).start()
         self.addCleanup(store.server_close)
         self.addCleanup(store.shutdown)
@@ -64,6 +70,11 @@ class HttpTables(AsAUser):
     def test_an_error_inside_a_200_and_a_body_cut_by_a_close_are_no_answers(self):
         self.assertIn('with an error', self.run_against('errors', JSON))
         self.assertIn('before the body', self.run_against('cuts', TEXT))
+
+    def test_a_write_whose_reply_may_have_lost_its_error_has_an_unknown_outcome(self):
+        history = self.run_against('cuts refusals', TEXT.replace('body = "{value}"', 'body = "{value}", error = "/error"'))
+        outcomes = {event['type'] for event in map(json.loads, history.splitlines()) if event.get('f') == 'write'}
+        self.assertEqual(outcomes, {'invoke', 'ok', 'info'})
 
     def test_relative_redirections_are_followed_and_early_hints_skipped(self):
         for manner in ('redirects', 'hints'):
