@@ -8,6 +8,7 @@
 #ifdef __linux__
 #include <sched.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 
 #include "adapters/live/local/pidfd.hpp"
 #endif
@@ -55,6 +56,8 @@ struct ForkedChild {
     require(::prctl(PR_SET_PDEATHSIG, command.death_signal) == 0, "prctl: ");
     if (::getppid() != parent) ::_exit(cannot_execute);  // It has died before the signal was armed.
     require(name_space < 0 || ::setns(name_space, CLONE_NEWNET) == 0, "entering its network namespace: ");
+    const rlimit locks{.rlim_cur = command.lock_limit, .rlim_max = RLIM_INFINITY};
+    require(command.lock_limit == 0 || ::setrlimit(RLIMIT_LOCKS, &locks) == 0, "setrlimit: ");
 #endif
     if (command.group == ChildCommand::Group::session) ::setsid();
     if (command.group == ChildCommand::Group::own) ::setpgid(0, 0);

@@ -11,6 +11,7 @@
 #include <sys/types.h>
 
 #include <csignal>
+#include <cstdint>
 #include <filesystem>
 #include <functional>
 #include <map>
@@ -43,7 +44,8 @@ struct ChildCommand {
   // The rest works only on Linux.
   int death_signal = SIGKILL;  // 0: it outlives this process
   bool inherits_descriptors = false;
-  int name_space = -1;  // the descriptor of a network namespace; -1: that of the calling thread
+  std::uint64_t lock_limit = 0;  // its soft RLIMIT_LOCKS, below an unlimited hard one; 0: that of this process
+  int name_space = -1;           // the descriptor of a network namespace; -1: that of the calling thread
   // The child calls this last, with a descriptor that the program does not inherit. It returns 0, or sets errno.
   int (*before_exec)(int descriptor) = nullptr;
   int before_exec_descriptor = -1;

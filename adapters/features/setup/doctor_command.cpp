@@ -14,6 +14,7 @@
 #include "adapters/cli/run/features.hpp"
 #include "adapters/features/guest/guest.hpp"
 #include "adapters/features/guest/kernel.hpp"
+#include "adapters/live/leftovers/run_processes.hpp"
 #include "adapters/options/catalogue.hpp"
 #include "adapters/options/units.hpp"
 #include "adapters/platform/system.hpp"
@@ -97,6 +98,13 @@ Ability state_ability() {
           directory ? directory.value().string() : directory.error().to_string()};
 }
 
+Ability children_ability() {
+  const bool works = live::can_mark_by_limit();
+  return {"children", works ? "ok" : "degraded",
+          "ending a child of a node or client that has left its process group and cleared its environment",
+          works ? "-" : "remove the hard limit of file locks (ulimit -Hx)"};
+}
+
 Ability memory_ability() {
   constexpr std::uint64_t enough = 1ULL << 30;
   const std::uint64_t limit = default_memory_limit();
@@ -107,7 +115,7 @@ Ability memory_ability() {
 Ability ssh_ability() {
   const bool found = live::program_in("ssh-keygen").has_value();
   return {"ssh", found ? "ok" : "degraded",
-          "--inventory: remote nodes (ssh is built in; ssh-keygen and ssh-keyscan manage the host keys)",
+          "--inventory: remote nodes (ssh is built in; OpenSSH reads your settings and host keys)",
           found ? "-" : "apt install openssh-client"};
 }
 
@@ -147,9 +155,9 @@ int doctor_command(const Request& asked, Console& console) {
                 console);
   if (asked.heal()) return print_healed(live::heal_leftovers(), console);
   std::vector<Ability> abilities = target_abilities();
-  abilities.insert(abilities.end(),
-                   {namespaces_ability(), nfqueue_ability(), proxy_ability(), clocks_ability(), disks_ability(),
-                    images_ability(), ssh_ability(), guest_ability(), state_ability(), memory_ability()});
+  abilities.insert(abilities.end(), {namespaces_ability(), nfqueue_ability(), proxy_ability(), clocks_ability(),
+                                     disks_ability(), images_ability(), ssh_ability(), guest_ability(), state_ability(),
+                                     children_ability(), memory_ability()});
   return print_abilities(abilities, console);
 }
 

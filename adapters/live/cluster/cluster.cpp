@@ -10,6 +10,7 @@
 
 #include "handler.hpp"
 #include "history/base/phrases.hpp"
+#include "leftovers/run_processes.hpp"
 #include "local/this_machine.hpp"
 #include "nemesis_threads.hpp"
 #include "supervision/supervisor.hpp"
@@ -313,6 +314,7 @@ Result<void> Cluster::tear_down() {
   }
   active.clear();
   nodes.clear();
+  if (leftovers) steps.push_back(end_processes_of_run(options.run_id));
   if (network) steps.push_back(network->tear_down());
   steps.push_back(machines->close(options.run_directory / "nodes"));
   for (const Result<void>& step : steps) {

@@ -28,6 +28,7 @@
 #include "namespaces.hpp"
 #include "partition/packet_filter.hpp"
 #include "repeating.hpp"
+#include "run_processes.hpp"
 
 namespace faultline::live {
 
@@ -169,10 +170,9 @@ class Healer {
     for (const auto& filter : claims_.filters) remove_filter(filter);
     for (const auto& process : claims_.paused) resume(process);
     for (const auto& process : claims_.processes) kill(process.identity, process.name);
-    // What the daemons started may have left their group; it carries the run's name in its environment.
-    for (const pid_t pid : processes_with_environment(std::string(run_variable) + "=" + claims_.run_id)) {
-      if (const auto identity = identify(pid); identity.ok() && pid != ::getpid())
-        kill(identity.value(), "descendant of a node");
+    // What the daemons started may have left their group.
+    for (const pid_t pid : processes_of_run(claims_.run_id)) {
+      if (const auto identity = identify(pid)) kill(identity.value(), "descendant of a node");
     }
     for (const auto& clock : claims_.clocks) set_right(clock);
     for (const auto& cgroup : claims_.cgroups) remove_cgroup(cgroup);

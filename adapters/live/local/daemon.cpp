@@ -18,6 +18,7 @@
 #include "adapters/live/secrets/secret_variables.hpp"
 #include "adapters/platform/process_group.hpp"
 #include "history/base/descriptor.hpp"
+#include "leftovers/run_processes.hpp"
 #include "leftovers/signals.hpp"
 #include "ports.hpp"
 #include "repeating.hpp"
@@ -218,7 +219,7 @@ Result<void> Daemon::start(const Launch& launch) {
                     .name_space = space.get(),
                     .before_exec = spec_.before_exec,
                     .before_exec_descriptor = spec_.before_exec_descriptor};
-  if (leftovers_ != nullptr) plan.environment[std::string(run_variable)] = leftovers_->run_id();
+  if (leftovers_ != nullptr) mark_as_part_of_run(plan, leftovers_->run_id());
   run_ = std::make_shared<Run>();
   run_->leftovers = leftovers_;
   if (const auto mark = spec_.environment.find(family_variable); mark != spec_.environment.end())

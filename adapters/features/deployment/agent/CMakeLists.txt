@@ -6,8 +6,8 @@ set(root ${PROJECT_SOURCE_DIR})
 get_target_property(clock_sources faultline_clock FAULTLINE_SOURCES)
 file(GLOB base_sources CONFIGURE_DEPENDS ${root}/history/base/*.cpp)
 file(GLOB_RECURSE disk_sources CONFIGURE_DEPENDS ${root}/adapters/live/disk/*.cpp)
-set(live_sources leftovers/end_processes leftovers/leftovers leftovers/leftovers_heal
-    local/cpu_pressure local/daemon local/file_rot leftovers/mounts leftovers/namespaces local/node_clock local/ports procfs/procfs local/programs secrets/secrets leftovers/signals local/spawn
+set(live_sources leftovers/end_processes leftovers/leftovers leftovers/leftovers_heal leftovers/run_processes
+    local/cpu_pressure local/daemon local/file_rot leftovers/mounts leftovers/namespaces local/node_clock local/ports procfs/procfs local/programs secrets/secrets secrets/secret_search leftovers/signals local/spawn
     network/cutter network/frame_tap network/lane network/sounding
     partition/nft_socket partition/open_connections partition/packet_filter network/packets/packet_queue network/packets/queue_socket)
 list(TRANSFORM live_sources PREPEND ${root}/adapters/live/)

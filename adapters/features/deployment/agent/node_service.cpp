@@ -14,6 +14,7 @@
 #include <thread>
 
 #include "adapters/live/leftovers/mounts.hpp"
+#include "adapters/live/leftovers/run_processes.hpp"
 #include "adapters/live/procfs/procfs.hpp"
 #include "deployment.hpp"
 #include "history/base/descriptor.hpp"
@@ -422,6 +423,8 @@ HealedLeftovers NodeService::end() {
     } else if (daemon_->state() != NodeDaemon::State::down) {
       note(daemon_->stop(std::chrono::seconds(2)), "stopped " + who);
     }
+    const Result<void> ended = deployment_ == nullptr ? end_processes_of_run(journal_->run_id()) : Result<void>();
+    if (!ended) report.remaining.push_back(ended.error().to_string());
     clock_.forget();
   }
   stop_service(options_.folder, report);

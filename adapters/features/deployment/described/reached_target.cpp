@@ -12,6 +12,7 @@
 #include "adapters/features/deployment/running_targets.hpp"
 #include "adapters/features/stores/clients/clients.hpp"
 #include "adapters/features/stores/clients/removal.hpp"
+#include "adapters/live/leftovers/run_processes.hpp"
 #include "adapters/live/secrets/secret_variables.hpp"
 #include "data_record.hpp"
 #include "history/base/phrases.hpp"
@@ -60,13 +61,14 @@ class ReachedTarget final : public live::RunningTarget, public HasClients {
     const bool can_be_healed = !removed && record_ && !clients_.lacks_delete();
     if (record_ && !can_be_healed) record_->remove();
     record_.reset();
+    const Result<void> ended = live::end_processes_of_run(data_.endpoints.run_id);
     if (!removed)
       return Error::environment(
           fmt::format("{}\n  left behind: {}", removed.error().message, escape_controls(data_.what)),
           can_be_healed ? "remove it with `faultline doctor --heal`" : "remove it by hand");
     std::error_code ignored;
     std::filesystem::remove(data_.run_directory / left_data_file, ignored);
-    return {};
+    return ended;
   }
 
   std::vector<NodeName> nodes() const override { return clients_.options().nodes; }

@@ -9,6 +9,7 @@
 #include <faultline/text.hpp>
 
 #include "adapters/description/pattern.hpp"
+#include "adapters/live/leftovers/run_processes.hpp"
 #include "adapters/live/local/spawn.hpp"
 #include "adapters/live/secrets/masking.hpp"
 #include "channel.hpp"
@@ -85,7 +86,7 @@ class Program final : public Channel, public std::enable_shared_from_this<Progra
                       .errors = log.value().get()};
     if (plan.words[0].find('/') != std::string::npos) plan.words[0] = (folder / plan.words[0]).lexically_normal();
     for (const auto& [name, text] : site_.environment) plan.environment[name] = text;
-    plan.environment.emplace(live::run_variable, site_.values.at("run"));
+    live::mark_as_part_of_run(plan, site_.values.at("run"));
     auto child = live::spawn(plan);
     if (!child) return child.error();
     child_ = std::move(child).value();
