@@ -12,7 +12,8 @@
 #include <cstdlib>
 #include <fstream>
 
-#include "adapters/live/secrets/secret_search.hpp"
+#include "adapters/live/secrets/secrets.hpp"
+#include "adapters/options/output_options.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "history/base/ci_commands.hpp"
 #include "line_breaks.hpp"
@@ -66,7 +67,7 @@ std::size_t width_of(std::FILE* stream) {
 
 // A file gets whole lines, so that a search finds them.
 void put_prose(std::FILE* stream, std::string_view prose) {
-  const std::string text = live::mask_in_own_text(std::string(prose));
+  const std::string text = live::mask_secrets(std::string(prose));
   const std::size_t width = width_of(stream);
   put(stream, width == 0 ? text : break_between_words(text, width, called_as()));
 }
@@ -79,6 +80,7 @@ Console::Console(const Request& asked)
       quiet_(asked.quiet()),
       verbose_(asked.verbose()),
       terminal_(::isatty(STDERR_FILENO) == 1 && environment("TERM") != "dumb"),
+      results_(has_output_on_stdout(asked) ? stderr : stdout),
       style_{.colour = wants_colour(asked.color()), .utf8 = has_utf8(), .verbose = verbose_} {}
 
 Console::~Console() { erase_line(); }
@@ -93,7 +95,7 @@ void Console::event(std::string_view kind, std::string_view text) {
   const nlohmann::ordered_json line{{"time", watch_.elapsed().count()},
                                     {"event", kind},
                                     {"phase", phase_},
-                                    {"text", escape_controls(live::mask_in_own_text(std::string(text)))}};
+                                    {"text", escape_controls(live::mask_secrets(std::string(text)))}};
   put(stderr, line.dump() + "\n");
 }
 
@@ -149,8 +151,8 @@ void Console::annotations(std::string_view lines) {
 
 void Console::result(std::string_view text) {
   erase_line();
-  if (json_) return put(stdout, text);
-  put_prose(stdout, text);
+  if (json_) return put(results_, text);
+  put_prose(results_, text);
 }
 
 void Console::summary(std::string_view markdown) {

@@ -6,6 +6,7 @@
 // used from the main thread.
 #pragma once
 
+#include <cstdio>
 #include <string>
 #include <string_view>
 
@@ -29,7 +30,7 @@ class Console final : public Progress {
   void note(std::string_view text) override;
   void log(std::string_view text) override;
   void error(std::string_view text) override;
-  void result(std::string_view text);  // stdout
+  void result(std::string_view text);  // stdout, unless a file of the command goes there
   // Lines that a continuous integration reads on stderr: at most ten in this process, for it takes no more of a step.
   void annotations(std::string_view lines);
   // Appends to the file that GITHUB_STEP_SUMMARY names, if it does. Processes that this one starts do not.
@@ -45,6 +46,7 @@ class Console final : public Progress {
   void event(std::string_view kind, std::string_view text);
 
   bool json_, events_, quiet_, verbose_, terminal_;
+  std::FILE* results_;
   TerminalStyle style_;
   Stopwatch watch_;
   Duration last_drawn_ = -std::chrono::hours(1);

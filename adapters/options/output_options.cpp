@@ -2,6 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
 #include <map>
 
 #include "adapters/platform/system.hpp"
@@ -30,6 +34,17 @@ Result<void> check_outputs(const VerbSpec& verb, const Request& asked) {
           "name another file for one of them");
   }
   return {};
+}
+
+bool has_output_on_stdout(const Request& asked) {
+  struct stat own{};
+  if (::fstat(STDOUT_FILENO, &own) != 0 || S_ISCHR(own.st_mode)) return false;
+  return std::ranges::any_of(asked.verb->options, [&](const OptionSpec& option) {
+    if (option.writes == Output::nothing) return false;
+    const std::string path = asked[option.name].text();
+    struct stat named{};
+    return ::stat(path.c_str(), &named) == 0 && named.st_dev == own.st_dev && named.st_ino == own.st_ino;
+  });
 }
 
 }  // namespace faultline::cli

@@ -10,4 +10,7 @@ Result<void> check_outputs(const VerbSpec& verb, const Request& asked);
 // One output whose path or kind the subcommand has chosen.
 Result<void> check_output(const std::filesystem::path& path, Output kind, const Request& asked);
 
+// Whether one of these options names the file or pipe that standard output is.
+bool has_output_on_stdout(const Request& asked);
+
 }  // namespace faultline::cli

@@ -16,7 +16,6 @@ namespace fs = std::filesystem;
 Error refusal(const fs::path& path, std::string_view why) {
   return Error::bad_input(fmt::format("{}: error: {}", path.string(), why), "name another output, or move it away");
 }
-Error foreign(const fs::path& path) { return refusal(path, "this is not an earlier output, and it would be replaced"); }
 
 std::string head_of(const fs::path& file) {
   std::error_code ignored;
@@ -33,26 +32,12 @@ bool contains(const fs::path& file, std::string_view text) {
   return bytes && bytes.value().contains(text);
 }
 
-// It has the form of any history that Faultline has recorded, but few operations. A longer one is known by its name, by the
-// times that it lacks, or because it ends within the input, as at the weaker levels of consistency.
-bool is_minimal_history(const fs::path& file, const std::string& head, const std::vector<fs::path>& inputs) {
-  constexpr std::ptrdiff_t few_events = 40;
-  if (!head.starts_with(R"({"index":0,)") || file.filename() == "history.jsonl") return false;
-  const std::ptrdiff_t events = std::ranges::count(head, '\n');
-  if (events <= few_events || file.filename().string().contains("minimal")) return true;
-  const std::size_t time = head.rfind(R"(,"time":)", head.rfind('\n'));
-  if (time == head.npos) return events <= 10 * few_events;
-  const std::string last_event = head.substr(time, head.find(R"(,"type":)", time) + 1 - time);
-  return std::ranges::any_of(inputs, [&](const fs::path& input) {
-    return contains(input, last_event) || contains(input / "history.jsonl", last_event);
-  });
-}
-
-bool is_earlier_file(const fs::path& file, Output kind, const std::vector<fs::path>& inputs) {
+bool is_earlier_file(const fs::path& file, Output kind) {
   const std::string head = head_of(file);
   switch (kind) {
     case Output::page: return head.starts_with("<!DOCTYPE html>\n") && contains(file, R"( id="faultline-data">)");
-    case Output::minimal_history: return is_minimal_history(file, head, inputs);
+    // That is also how a recorded history begins; see adapters/run/results/minimal_file.hpp for the rest of the check.
+    case Output::minimal_history: return head.starts_with(R"({"index":0,)");
     case Output::certificate: return head.starts_with(R"({"format":"faultline-certificate",)");
     // One that was written by hand has no story.
     case Output::scenario: return head.starts_with("{\"scenario\":1,\n") && head.contains(",\n \"story\":[");
@@ -75,7 +60,7 @@ Result<void> check_file(const fs::path& file, Output kind, const std::vector<fs:
   if (auto spared = check_inputs(file, inputs); !spared) return spared;
   if (fs::is_symlink(file, ignored)) return refusal(file, "this is a link, and it would be replaced");
   // An empty file has nothing to lose, and may come from mktemp.
-  return fs::is_empty(file, ignored) || is_earlier_file(file, kind, inputs) ? Result<void>() : foreign(file);
+  return fs::is_empty(file, ignored) || is_earlier_file(file, kind) ? Result<void>() : foreign_output(file);
 }
 
 bool is_earlier_directory(const fs::path& directory, Output kind) {
@@ -95,12 +80,12 @@ Result<void> check_results(const fs::path& directory, Output kind) {
   for (const char* name :
        {"index.html", "summary.md", "junit.xml", "annotations.txt", "badge.svg", "findings.md", "campaign.toml",
         "campaign.json", "results.jsonl", "hunt.json", "suite.json", "shard.json", "history.jsonl"}) {
-    if (is_present(directory / name)) return foreign(directory / name);
+    if (is_present(directory / name)) return foreign_output(directory / name);
   }
   for (const char* name : {"runs", "work", "findings"}) {
     std::error_code ignored;
     const bool is_empty = fs::is_directory(directory / name, ignored) && fs::is_empty(directory / name, ignored);
-    if (is_present(directory / name) && !is_empty) return foreign(directory / name);
+    if (is_present(directory / name) && !is_empty) return foreign_output(directory / name);
   }
   return {};
 }
@@ -108,10 +93,14 @@ Result<void> check_results(const fs::path& directory, Output kind) {
 Result<void> check_shrunk_run(const fs::path& run, const std::vector<fs::path>& inputs) {
   if (!is_present(run)) return {};
   if (auto spared = check_inputs(run, inputs); !spared) return spared;
-  return is_present(run / "run.toml") && is_present(run / "history.jsonl") ? Result<void>() : foreign(run);
+  return is_present(run / "run.toml") && is_present(run / "history.jsonl") ? Result<void>() : foreign_output(run);
 }
 
 }  // namespace
+
+Error foreign_output(const fs::path& path) {
+  return refusal(path, "this is not an earlier output, and it would be replaced");
+}
 
 bool is_present(const fs::path& path) {
   std::error_code ignored;
@@ -148,13 +137,19 @@ bool may_replace_latest(const fs::path& runs) {
   return is_no_link ? !is_present(runs / "latest") : time.size() >= 16 && time[8] == 'T' && time[15] == 'Z';
 }
 
+bool has_copied_latest(const fs::path& runs) {
+  std::error_code ignored;
+  return !fs::is_symlink(runs / "latest", ignored) && is_present(runs / "latest/run.toml");
+}
+
 Result<void> check_output(const fs::path& path, Output kind, const std::vector<fs::path>& inputs) {
   if (kind == Output::nothing || kind == Output::checked_later) return {};
   if (kind < Output::runs) return check_file(path, kind, inputs);
   if (std::error_code ignored; fs::exists(path, ignored) && !fs::is_directory(path, ignored))
     return Error::bad_input(path.string() + ": error: this is not a directory", "name a directory");
   switch (kind) {
-    case Output::runs: return may_replace_latest(path) ? Result<void>() : foreign(path / "latest");
+    case Output::runs:
+      return may_replace_latest(path) || has_copied_latest(path) ? Result<void>() : foreign_output(path / "latest");
     case Output::campaign:
     case Output::suite: return check_results(path, kind);
     case Output::shrunk_run: return check_shrunk_run(path / "shrunk", inputs);

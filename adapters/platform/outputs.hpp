@@ -1,7 +1,6 @@
 // What a subcommand may replace: only a file that Faultline has written, and never one of its inputs.
 //
-// A subcommand asks before it begins its work. A file is recognised by its content, so that the outputs of earlier
-// releases count too. A directory may hold other files, as long as none has a name that the subcommand writes.
+// A subcommand asks before it begins its work. A file is recognised by a mark in its content. A directory may hold other files, as long as none has a name that the subcommand writes.
 #pragma once
 
 #include <cstdint>
@@ -35,6 +34,10 @@ Result<void> check_output(const std::filesystem::path& path, Output kind,
 
 // Whether the name `latest` in this directory is free, or the link to a run.
 bool may_replace_latest(const std::filesystem::path& runs);
+// Whether it is a run itself, as in a copy that has followed the link. New runs then leave it alone.
+bool has_copied_latest(const std::filesystem::path& runs);
+// The refusal to replace what Faultline has not written.
+Error foreign_output(const std::filesystem::path& path);
 
 // Also true of a link that leads nowhere.
 bool is_present(const std::filesystem::path& path);

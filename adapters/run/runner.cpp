@@ -14,6 +14,7 @@
 #include "live_run.hpp"
 #include "missing_faults.hpp"
 #include "record/fault_goals.hpp"
+#include "record/long_logs.hpp"
 #include "record/run_info.hpp"
 #include "record/run_properties.hpp"
 #include "results/run_files.hpp"
@@ -41,6 +42,9 @@ Result<RunDirectory> create_run_directory(const RunConfig& config, Progress& con
   if (std::error_code ignored; config.is_private)
     std::filesystem::permissions(directory.path(), std::filesystem::perms::owner_all, ignored);
   console.note(fmt::format("seed {}  {}", config.seed, directory.path().string()));
+  if (has_copied_latest(config.out))
+    console.note(fmt::format("{} is a copy of an earlier run, and stays that",
+                             (std::filesystem::path(config.out) / "latest").string()));
   if (const auto& schedule = config.faults.schedule) {
     if (auto written = write_file(directory.file(given_schedule_file), to_json(to_value(*schedule)) + "\n"); !written)
       return written.error();
@@ -131,7 +135,10 @@ Result<FinishedRun> execute_here(RunConfig config, const RunPlan& plan, const Ru
     input.ending = was_ended ? Ending::interrupted : Ending::harness_failure;
     was_ended ? console.note(error.to_string()) : void(input.failure = in_one_sentence(error));
   }
-  return conclude_run(config, directory, std::move(history), std::move(input), console, &progress);
+  FinishedRun finished = conclude_run(config, directory, std::move(history), std::move(input), console, &progress);
+  if (auto shortened = shorten_logs(directory.path(), finished.report); !shortened)
+    console.error(shortened.error().to_string());
+  return finished;
 }
 
 }  // namespace

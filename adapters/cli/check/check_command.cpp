@@ -5,6 +5,7 @@
 #include "adapters/cli/judge.hpp"
 #include "adapters/platform/memory_left.hpp"
 #include "adapters/platform/read_file.hpp"
+#include "adapters/run/results/minimal_file.hpp"
 #include "adapters/run/results/reply_goals.hpp"
 #include "adapters/run/results/stored_run.hpp"
 #include "checker/durability.hpp"
@@ -44,7 +45,7 @@ void write_requested(const Request& request, ReportInput& input, const std::opti
     input.certificate_path.clear();
   if (request.minimal.is_given() && !input.verdict->anomalies.empty()) {
     const std::string minimal = render_minimal_jsonl(*input.history, input.verdict->anomalies.front());
-    if (!keep_or_tell(write_file(input.minimal_path, minimal), input, console)) {
+    if (!keep_or_tell(runner::write_minimal_file(input.minimal_path, minimal), input, console)) {
       input.minimal_path.clear();
       input.model_options = meaning_of(request);  // what is judged again is the whole history
     }
@@ -172,6 +173,10 @@ Result<Checked> check_one(std::vector<std::string> paths, const Request& given, 
   auto loaded = load(paths, request, limits, console);
   if (!loaded) return loaded.error();
   const auto& [read, model, unfinished, layout, is_of_run] = loaded.value();
+  if (request.minimal.is_given()) {
+    if (auto may_write = runner::check_minimal_file(request.minimal(), read.history); !may_write)
+      return may_write.error();
+  }
   if (request.durable() && lacks_invocations(read.history))
     return in_file(path, Error::bad_input("--durable depends on real time, but the transactions have no invocations",
                                           "remove it"));

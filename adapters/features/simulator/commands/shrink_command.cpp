@@ -14,6 +14,7 @@
 #include "adapters/cli/judge.hpp"
 #include "adapters/options/output_options.hpp"
 #include "adapters/platform/spelling.hpp"
+#include "adapters/run/results/minimal_file.hpp"
 #include "adapters/run/results/run_directory.hpp"
 #include "reports/properties/program_properties.hpp"
 #include "sim_commands.hpp"
@@ -146,6 +147,8 @@ int shrink_command(const Request& given, Console& console, const std::function<i
   auto loaded = load({source.value().history}, asked, limits, console);
   if (!loaded) return fail(loaded.error(), console);
   const auto& [read, model, unfinished, layout, is_of_run] = loaded.value();
+  if (auto may_write = runner::check_minimal_file(source.value().out, read.history); !may_write)
+    return fail(may_write.error(), console);
   CheckOptions options = check_options(asked);
   options.explain_limit = Duration::max();  // the time limit is all for this
   auto judged = unfinished.empty()
@@ -171,7 +174,8 @@ int shrink_command(const Request& given, Console& console, const std::function<i
     anomalies.resize(1);
     input.minimal_path = source.value().out;
     const std::string minimal = render_minimal_jsonl(read.history, anomalies.front());
-    if (!keep_or_tell(write_file(input.minimal_path, minimal), input, console)) input.minimal_path.clear();
+    if (!keep_or_tell(runner::write_minimal_file(input.minimal_path, minimal), input, console))
+      input.minimal_path.clear();
     if (!console.json()) print_shrunk(input, minimal, console);
   } else if (!console.json()) {
     print_unshrunk(input, console);

@@ -98,9 +98,48 @@ class Files(AsAUser):
         self.expect_refusal('faultline bundle failed', 'add --replace')
         self.sh('faultline bundle failed --replace; grep MINE finding/notes.txt')
 
-    def test_standard_output_is_appended_to_and_not_replaced(self):
-        self.sh('faultline check h.jsonl --minimal /dev/fd/1 >>said', 1)
-        self.assertRegex(self.read('said'), r'(?s)^{"index":0,.*Not linearizable')
+    def test_an_output_on_standard_output_is_appended_and_has_it_to_itself(self):
+        self.sh('echo MINE >said; faultline check h.jsonl --minimal /dev/fd/1 >>said', 1)
+        self.assertRegex(self.read('said'), r'^MINE\n({"index":.*}\n)+$')
+        self.assertIn('Not linearizable', self.said)
+        self.sh('faultline check h.jsonl --certificate /dev/stdout >proof', 1)
+        self.sh('faultline verify h.jsonl proof')
+        self.assertTrue(self.sh('faultline check h.jsonl --report /dev/stdout', 1).startswith('<!DOCTYPE html>'))
+
+    def test_a_minimal_history_is_known_by_its_mark_and_not_by_its_looks(self):
+        self.write('mine', '{"index":0,"type":"invoke","process":0,"f":"write","value":7}\n')
+        self.expect_refusal('faultline check h.jsonl --minimal mine', 'not an earlier output')
+        self.expect_refusal('faultline shrink h.jsonl --out mine', 'not an earlier output')
+        steps = [(kind, 'add', 1) for _ in range(30) for kind in ('invoke', 'ok')] + [('invoke', 'read', None), ('ok', 'read', 29)]
+        self.write('long.jsonl', ''.join(json.dumps({'type': kind, 'process': 0, 'f': f, 'value': value, 'time': time}) + '\n'
+                                         for time, (kind, f, value) in enumerate(steps)))
+        for history in 'long.jsonl', 'long.jsonl', 'h.jsonl':
+            self.sh(f'faultline check {history} --minimal few', 1)
+        self.sh('faultline check few', 1)
+
+    def test_a_minimal_history_without_a_mark_is_replaced_only_by_that_of_the_same_history(self):
+        self.sh('faultline check h.jsonl --minimal few', 1)
+        self.write('few', re.sub(r'\s+\n', '\n', self.read('few')))
+        self.write('other.jsonl', self.read('h.jsonl').replace('"value": 5', '"value": 6'))
+        self.expect_refusal('faultline check other.jsonl --minimal few', 'not an earlier output')
+        self.sh('faultline check h.jsonl --minimal few', 1)
+
+    def test_a_copy_that_has_followed_the_link_to_the_latest_run_can_be_replayed(self):
+        self.sh(RUN, 1)
+        self.sh('mkdir artifact; cp -rL runs artifact')
+        history = self.read('artifact/runs/latest/history.jsonl')
+        self.expect('cd artifact; faultline replay runs/latest', 1, 'runs/latest is a copy of an earlier run')
+        self.assertEqual(self.read('artifact/runs/latest/history.jsonl'), history)
+
+    def test_a_moved_campaign_is_replayed_below_runs_and_a_merge_spares_its_inputs(self):
+        self.write('c.toml', 'name = "n"\nbudget.candidates = 0\ntargets.store = { system = "store", online = true, time-limit = "1m" }\n'
+                             'matrix = { target = "store", nemesis = "none", seeds = "1..2" }\n')
+        for shard, out in ('1/2', 'a'), ('2/2', 'b'):
+            self.sh(f'faultline campaign c.toml --shard {shard} --out {out}', 1)
+        self.sh('faultline merge b', None)
+        self.expect_refusal('faultline merge merged a', 'merged')
+        self.sh('mv a moved; faultline replay "$(dirname "$(find moved/runs -name run.toml | head -n 1)")"', 1)
+        self.sh('test ! -e a; test -e runs/latest/run.toml')
 
     def test_shrinking_a_simulation_spares_the_names_that_it_chooses_itself(self):
         self.sh('faultline sim --reads local --nemesis partition --time-limit 10s --seeds 1..100 --threads 1', 1)

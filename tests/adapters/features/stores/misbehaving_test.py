@@ -44,6 +44,28 @@ class Misbehaving(AsAUser):
         self.describe('trap "" TERM; setsid sleep 100 & ' + SERVER)
         self.expect(RUN + '--time-limit 3s', 0, 'n1 .*SIGTERM')
 
+    def test_no_child_of_a_server_or_client_outlives_the_run(self):
+        escape = f'(setsid env -i FOLDER={self.folder} sleep 1000 >/dev/null & echo $! >>{self.folder}/children); '
+        self.describe(escape + SERVER, escape + CLIENT)
+        self.sh(RUN + '--time-limit 1s', None)
+        self.assertGreater(len(self.read('children').split()), 1)
+        self.assertEqual(self.processes(), [])
+
+    def test_the_doctor_says_when_such_a_child_cannot_be_found(self):
+        self.assertRegex(self.sh('prlimit --locks=100 faultline doctor', None), r'degraded +children')
+
+    def test_a_long_log_keeps_its_start_its_end_and_the_lines_around_a_finding(self):
+        flood = 'yes $(printf %01000d 0) | head -n 20000'
+        lines = f'echo FIRST; {flood}; echo BEFORE; echo -e "panic:\\tall is lost"; echo AFTER; {flood}; echo LAST; '
+        self.describe(lines + SERVER, f'[ -e flooded ] || {{ touch flooded; {{ {flood}; {flood}; }} >&2; }}; {CLIENT}')
+        self.edit('s.toml', '"5s"', '"1m"')
+        self.expect(RUN + '--time-limit 1s --operation-timeout 30s', 1, 'all is lost')
+        kept = [line[:11] for line in self.read('runs/latest/nodes/n1/daemon.log').splitlines() if line != '0' * 1000]
+        self.assertEqual(kept[:7], ['FIRST', '[faultline:', 'BEFORE', 'panic:\tall ', 'AFTER', '[faultline:', 'LAST'])
+        self.assertLess(max(log.stat().st_size for log in self.folder.glob('runs/latest/**/*.log')), 32 << 20)
+        last_arrival = self.read('runs/latest/nodes/n1/daemon.log.arrivals').split()[-2]
+        self.assertEqual(int(last_arrival), (self.folder / 'runs/latest/nodes/n1/daemon.log').stat().st_size)
+
     def test_servers_that_take_the_same_port(self):
         port = free_port()
         self.describe(f'exec {OBJECTS} serve 127.0.0.1:{port}')
