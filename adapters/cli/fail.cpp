@@ -3,14 +3,14 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "adapters/live/secrets/secret_search.hpp"
+#include "adapters/live/secrets/secrets.hpp"
 #include "commands.hpp"
 
 namespace faultline::cli {
 
 std::string error_json(const Error& error, const std::string& source) {
-  nlohmann::ordered_json object{{"schema", 1}, {"error", live::mask_in_own_text(error.message)}};
-  if (!error.remedy.empty()) object["remedy"] = live::mask_in_own_text(error.remedy);
+  nlohmann::ordered_json object{{"schema", 1}, {"error", live::mask_secrets(error.message)}};
+  if (!error.remedy.empty()) object["remedy"] = live::mask_secrets(error.remedy);
   if (!source.empty()) object["source"] = source;
   return object.dump(2, ' ', false, nlohmann::json::error_handler_t::replace);
 }

@@ -36,7 +36,7 @@ Result<Parameters> stored_parameters(const Request& asked, Parameters values, co
       const std::string concealed = concealed_value("parameters." + name, parameter.value);
       if (values.contains(name) || concealed == parameter.value) values[name] = concealed;
     } else if (std::getenv(parameter.variable.c_str()) != nullptr) {
-      values[name] = concealed_value("parameters." + name, "<" + parameter.variable + ">");
+      values[name] = "<" + parameter.variable + ">";
     } else if (values.contains(name)) {
       return Error::bad_input("this run needs a secret that was not stored with it: the parameter " + name,
                               "set the environment variable " + parameter.variable);

@@ -11,6 +11,7 @@
 #include <faultline/text.hpp>
 
 #include "adapters/live/secrets/secret_search.hpp"
+#include "adapters/live/secrets/secrets.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/toml_text.hpp"
 #include "globs.hpp"
@@ -495,7 +496,8 @@ void declare_secrets(const Description& system) {
   for (const Parameter& parameter : system.parameters) {
     if (const char* secret = parameter.variable.empty() ? nullptr : std::getenv(parameter.variable.c_str()))
       live::declare_secret(secret);
-    if (live::is_secret(parameter.name, parameter.usual)) live::declare_secret(parameter.usual);
+    if (live::is_secret(parameter.name, parameter.usual, live::TextKind::configuration))
+      live::declare_secret(parameter.usual);
   }
   live::declare_secrets_in(system.resolved, live::TextKind::configuration, system.file.parent_path());
   std::ranges::for_each(system.own_files, live::declare_secrets_of_file);

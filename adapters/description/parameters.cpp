@@ -8,6 +8,7 @@
 #include <faultline/text.hpp>
 
 #include "adapters/live/secrets/secret_variables.hpp"
+#include "adapters/live/secrets/secrets.hpp"
 #include "adapters/platform/toml_text.hpp"
 
 namespace faultline::systems {
@@ -98,6 +99,7 @@ Result<std::vector<Parameter>> read_parameters(const toml::table& top, const Tex
     for (const auto& [name, node] : *table) {
       parameters.push_back(read_parameter(std::string(name.str()), node, reading));
       parameters.back().value = parameters.back().usual;
+      std::ranges::for_each(parameters.back().values, live::declare_public);
     }
   }
   for (const auto& [name, value] : chosen) {

@@ -27,6 +27,7 @@ Request::Request(const VerbSpec& of) : verb(&of) {
 
 Option& Request::operator[](std::string_view name) {
   Option* const all[] = {
+#include "adapters/live/secrets/secrets.hpp"
 #include "request_addresses.inc"
   };
   Option* const* const found = std::ranges::lower_bound(all, name, {}, &Option::name);
@@ -76,7 +77,9 @@ Result<void> Request::require_secrets() const {
 
 std::string Request::to_toml(bool with_defaults, bool with_secrets) const {
   const auto stored = [with_secrets](const std::string& text) {
-    return with_secrets ? live::reveal_secrets(text) : text;
+    // A parameter is concealed by its name, before its description says that its values are public.
+    const std::string revealed = live::reveal_secrets(text);
+    return with_secrets || live::is_public(revealed) ? revealed : text;
   };
   const auto array_of = [](const std::vector<std::string>& items) {
     toml::array array;

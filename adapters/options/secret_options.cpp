@@ -7,8 +7,8 @@
 
 #include <faultline/formats.hpp>
 
-#include "adapters/live/secrets/secret_search.hpp"
 #include "adapters/live/secrets/secret_variables.hpp"
+#include "adapters/live/secrets/secrets.hpp"
 #include "adapters/platform/toml_text.hpp"
 #include "history/base/phrases.hpp"
 
@@ -55,7 +55,9 @@ std::size_t offset_of(const std::string& text, toml::source_position position) {
 
 std::string concealed_value(std::string_view key, const std::string& value) {
   if (!std::ranges::contains(free_text_options, key.substr(0, key.find('.')))) return value;
-  return live::conceal_secrets(key.substr(key.rfind('.') + 1), value);
+  const bool is_command = key == "command" || key == "model-program";
+  return live::conceal_secrets(key.substr(key.rfind('.') + 1), value,
+                               is_command ? live::TextKind::configuration : live::TextKind::literal);
 }
 
 std::string concealed_toml(const std::string& text) try {
@@ -70,7 +72,7 @@ std::string concealed_toml(const std::string& text) try {
   std::vector<std::string> lines = std::views::split(concealed, '\n') | std::ranges::to<std::vector<std::string>>();
   for (std::string& line : lines) {
     const std::size_t comment = line.find_first_not_of(" \t");
-    if (comment != line.npos && line[comment] == '#') line = live::mask_in_own_text(line);
+    if (comment != line.npos && line[comment] == '#') line = live::mask_secrets(line);
   }
   return join(lines, "\n");
 } catch (const toml::parse_error&) {

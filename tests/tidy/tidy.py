@@ -14,7 +14,7 @@ CHILDREN = ('adapters/platform/child.hpp', 'adapters/platform/process_group.hpp'
 LIVE = ('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/live/http')
 RAFT = tuple(f'adapters/raft/{part}' for part in ('core', 'kv', 'storage', 'host', 'gateway'))
 PROCFS = 'adapters/live/procfs/procfs.hpp'
-SECRETS = ('adapters/live/secrets/secret_search.hpp', 'adapters/live/secrets/secret_variables.hpp')
+SECRETS = ('adapters/live/secrets/secrets.hpp', 'adapters/live/secrets/secret_variables.hpp')
 F = 'adapters/features/'
 RUN_READER = 'adapters/run/results/stored_run.hpp'
 # They write, copy or link to a run's verdict by the reader's name for its file.

@@ -1,6 +1,6 @@
 // Masks the declared secrets (see secrets.hpp) in the parts of a run's record: logs, replies and notes.
 //
-// Masking must not change a verdict, even if the password is a common word. So it spares the words that checks read.
+// Masking must not change a verdict, even if the password is a common word. So it spares what checks read.
 #pragma once
 
 #include <cstdint>

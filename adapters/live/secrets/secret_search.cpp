@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <fstream>
 #include <initializer_list>
@@ -57,21 +58,47 @@ bool names_a_secret(const std::string& name) {
                   "requirepass", "masterauth", "apikey", "api-key", "access-key", "private-key", "key-data"});
 }
 
-// These names also take a word or a number that says how to log in, as in --auth=basic.
-bool may_name_a_method(const std::string& name) {
-  return name.ends_with("auth") || name.ends_with("auth-token") || name.contains("token-") || name.ends_with("encrypt");
+bool is_number(std::string_view text) { return text.find_first_not_of("0123456789") == not_found; }
+
+// Whether the value under this secret's name says how to log in, as in --auth=basic, or where the key is.
+bool is_setting(const std::string& name, std::string_view value) {
+  const auto is_extension = [value](const char* extension) { return value.ends_with(extension); };
+  if (!name.contains("pass") && std::ranges::any_of(std::array{".pem", ".key", ".crt"}, is_extension)) return true;
+  if (name.contains("token-") && is_number(value)) return true;
+  const bool takes_a_method =
+      name.ends_with("auth") || name.ends_with("auth-token") || name.contains("token-") || name.ends_with("encrypt");
+  return takes_a_method && (value.size() < shortest_secret || is_ordinary_word(value));
 }
 
-// Placeholders, variables, switches and the names of files stand where a secret could.
-bool may_be_secret(std::string_view value, const std::filesystem::path& directory) {
+// What follows the identifier with which the text begins.
+std::string_view behind_identifier(std::string_view text) {
+  return {std::ranges::find_if_not(text, [](unsigned char c) { return std::isalnum(c) != 0 || c == '_'; }), text.end()};
+}
+
+// Whether it stands for a value that is elsewhere, or opens a table or a list.
+bool is_placeholder(std::string_view value, TextKind kind) {
+  const char first = value.front();
+  const std::string_view rest = value.substr(1);
+  if (kind == TextKind::log) return std::string_view("{<[(").contains(first) || (first == '$' && !rest.contains('$'));
+  // Stored options name the variable that holds a secret in this way.
+  if (first == '<') return kind == TextKind::literal ? behind_identifier(rest) == ">" : rest.ends_with('>');
+  if (kind == TextKind::literal) return false;
+  if (first == '$') {
+    const std::string_view behind = behind_identifier(rest);
+    return rest.starts_with('{') || rest.starts_with('(') || behind.empty() || behind.starts_with('/');
+  }
+  const auto behind = std::ranges::find_if_not(rest, is_name_character);
+  if (first == '{') return behind == rest.end() || std::string_view("{}|=: ").contains(*behind);
+  return first == '[' && (behind == rest.end() || *behind == ']' || *behind == '[');
+}
+
+// Placeholders, switches and the names of files stand where a secret could.
+bool may_be_secret(std::string_view value, TextKind kind, const std::filesystem::path& directory) {
   constexpr std::size_t longest_path = 255;
-  if (value.empty() || std::string_view("{<[(").find(value.front()) != not_found) return false;
-  const bool is_variable = value.front() == '$' && std::ranges::count(value, '$') == 1;
-  if (is_variable ||
-      is_among(normal_name(value), {"true", "false", "on", "off", "yes", "no", "null", "none", "required", "optional"}))
+  if (value.empty() || is_placeholder(value, kind)) return false;
+  if (kind == TextKind::source_code && is_ordinary_word(value)) return false;
+  if (is_among(normal_name(value), {"true", "false", "on", "off", "yes", "no", "null", "none", "required", "optional"}))
     return false;
-  const auto is_extension = [value](const char* extension) { return value.ends_with(extension); };
-  if (std::ranges::any_of(std::array{".pem", ".key", ".crt"}, is_extension)) return false;
   const bool may_be_path = value.size() <= longest_path && value.find_first_of("./") != not_found;
   std::error_code ignored;
   return !may_be_path || !std::filesystem::exists(directory / value, ignored);
@@ -86,6 +113,17 @@ std::string_view without_leading(std::string_view text, std::string_view charact
 }
 
 std::string_view bare_word(std::string_view text) { return up_to(text, " \t\"',;&\\<\r\n"); }
+
+// It ends at a blank, or where a connection string goes on with its next setting.
+std::string_view literal_word(std::string_view text) {
+  std::string_view word = up_to(text, " \t\r\n");
+  for (std::size_t at = word.find_first_of(";&,"); at != not_found; at = word.find_first_of(";&,", at + 1)) {
+    const std::string_view next = word.substr(at + 1);
+    const auto behind_name = std::ranges::find_if_not(next, is_name_character);
+    if (behind_name != next.begin() && behind_name != next.end() && *behind_name == '=') word = word.substr(0, at);
+  }
+  return word.substr(0, word.find_last_not_of("\"';,") + 1);
+}
 
 std::string_view up_to_quote(std::string_view text, char quote) {
   std::size_t end = 0;
@@ -124,6 +162,20 @@ Assignment assignment_in(std::string_view rest) {
   return found;
 }
 
+// In a literal text any character may belong to the value, even a quote that has no partner at the end of the word.
+Assignment literal_assignment_in(std::string_view rest) {
+  Assignment found = assignment_in(rest);
+  if (found.is_quoted) {
+    const std::string_view behind = rest.substr(std::min(found.gap.size() + found.value.size(), rest.size()));
+    if (behind.size() == 1 || (!behind.empty() && std::string_view(" \t\r\n,;&]})").contains(behind[1]))) return found;
+    found.gap.remove_suffix(1);
+    found.is_quoted = false;
+  }
+  if (rest.starts_with('=') && !literal_word(rest.substr(1)).empty()) found.gap = rest.substr(0, 1);
+  found.value = literal_word(rest.substr(found.gap.size()));
+  return found;
+}
+
 class SecretSearch {
  public:
   SecretSearch(std::string_view text, TextKind kind, const std::filesystem::path& directory)
@@ -137,13 +189,17 @@ class SecretSearch {
       begin = end;
     }
     find_in_urls();
-    if (kind_ == TextKind::configuration) find_in_queries();
+    if (is_given_by_user()) find_in_queries();
     find_in_data_source_names();
     find_private_keys();
     return std::move(found_);
   }
 
  private:
+  [[nodiscard]] bool is_given_by_user() const { return kind_ == TextKind::literal || kind_ == TextKind::configuration; }
+  [[nodiscard]] Assignment assignment_behind(std::string_view word) const {
+    return kind_ == TextKind::literal ? literal_assignment_in(behind(word)) : assignment_in(behind(word));
+  }
   [[nodiscard]] std::size_t offset_of(std::string_view part) const {
     return static_cast<std::size_t>(part.data() - text_.data());
   }
@@ -157,22 +213,25 @@ class SecretSearch {
   }
 
   void add(std::string_view value) {
-    if (may_be_secret(value, directory_)) found_.push_back(value);
+    if (!may_be_secret(value, kind_, directory_)) return;
+    found_.push_back(value);
+    // The program that gets the value may take a part of it for the end.
+    const std::string_view start = bare_word(value);
+    if (kind_ == TextKind::literal && start != value && !is_ordinary_word(start)) found_.push_back(start);
   }
 
   void read_behind(std::string_view word) {
-    if (kind_ == TextKind::configuration) read_short_option(word);
+    if (is_given_by_user()) read_short_option(word);
     // Most words of a log are numbers, or have occurred before.
     if (std::isdigit(static_cast<unsigned char>(word.front())) != 0 || plain_words_.contains(word)) return;
     if (is_among(word, {"Bearer", "BY"}) || is_among(word, {"-u", "--user", "ETCDCTL_USER"}))
       return read_credentials(word);
     const std::string name = normal_name(word);
     if (!names_a_secret(name)) return void(plain_words_.insert(word));
-    const bool is_placeholder =
+    const bool is_reference =
         text_.substr(0, offset_of(word)).ends_with('<') && word.starts_with(secret_variable_prefix);
-    const Assignment next = assignment_in(behind(word));
-    if (is_placeholder || !is_assigned(word, name, next)) return;
-    if (may_name_a_method(name) && !is_distinctive(next.value)) return;
+    const Assignment next = assignment_behind(word);
+    if (is_reference || !is_assigned(word, name, next) || is_setting(name, next.value)) return;
     const std::string_view scheme = up_to(next.value, " ");
     if (!is_among(normal_name(scheme), {"bearer", "basic", "token", "api-key"})) return add(next.value);
     add(bare_word(without_leading(behind(scheme), " ")));
@@ -201,7 +260,7 @@ class SecretSearch {
 
   [[nodiscard]] bool is_assigned(std::string_view word, const std::string& name, const Assignment& next) const {
     const bool is_flag = word.starts_with('-');
-    if (next.value.starts_with("--")) return false;
+    if (next.value.starts_with("--") && next.gap != "=") return false;
     if (is_flag && (next.has_operator() || next.is_next_item())) return true;
     if (kind_ == TextKind::source_code) return next.has_operator() && next.is_quoted;
     if (kind_ == TextKind::log) {
@@ -221,25 +280,36 @@ class SecretSearch {
 
   // `Bearer x`, SQL's `IDENTIFIED BY 'x'`, and `--user name:x`.
   void read_credentials(std::string_view word) {
-    const Assignment next = assignment_in(behind(word));
+    const Assignment next = assignment_behind(word);
     if (word == "Bearer") {
       if (next.gap == " " && !is_among(next.value, {"token", "tokens", "authentication"})) add(next.value);
     } else if (word == "BY") {
       if (next.is_quoted && text_.substr(0, offset_of(word)).ends_with("IDENTIFIED ")) add(next.value);
     } else if (const std::size_t colon = next.value.find(':'); colon != not_found) {
       // Containers take a user and a group in the same form.
-      const std::string_view password = next.value.substr(colon + 1);
-      const bool is_group = password == next.value.substr(0, colon) || is_among(password, {"nogroup"});
-      if (!is_group && password.find_first_not_of("0123456789") != not_found) add(password);
+      constexpr std::size_t longest_group_number = 5;
+      const std::string_view user = next.value.substr(0, colon), password = next.value.substr(colon + 1);
+      const bool is_group_number = is_number(password) && (is_number(user) || password.size() <= longest_group_number);
+      if (password != user && password != "nogroup" && !is_group_number) add(password);
     }
   }
 
   void find_in_urls() {
     for (std::size_t at = text_.find("://"); at != not_found; at = text_.find("://", at + 1)) {
       const std::string_view authority = up_to(text_.substr(at + 3), "/ \"'\n");
-      const std::size_t colon = authority.find(':'), host = authority.rfind('@');
-      if (host != not_found && colon < host) add(authority.substr(colon + 1, host - colon - 1));
+      if (const std::size_t host = authority.rfind('@'); host != not_found) read_login(authority.substr(0, host));
     }
+  }
+
+  // A token may stand in place of the user. In logs and programs that name more often belongs to an address.
+  void read_login(std::string_view login) {
+    constexpr std::size_t shortest_token = 16;
+    const std::string_view user = up_to(login, ":"), password = login.substr(std::min(user.size() + 1, login.size()));
+    add(password);
+    const bool has_placeholders = kind_ != TextKind::literal && login.find_first_of("{$") != not_found;
+    if (!is_given_by_user() || has_placeholders || is_ordinary_word(login)) return;
+    if (password.empty() || may_be_secret(password, kind_, directory_)) add(login);
+    if (user.size() >= shortest_token) add(user);
   }
 
   // The key of a store is short, or a placeholder.
@@ -248,7 +318,7 @@ class SecretSearch {
     for (const std::string_view name : {"?key=", "&key=", "?sig=", "&sig=", "?signature=", "&signature="}) {
       for (std::size_t at = text_.find(name); at != not_found; at = text_.find(name, at + 1)) {
         const std::string_view value = bare_word(text_.substr(at + name.size()));
-        if (value.size() >= shortest_key && is_distinctive(value) && !value.contains('{')) add(value);
+        if (value.size() >= shortest_key && !is_ordinary_word(value) && !value.contains('{')) add(value);
       }
     }
   }
@@ -333,9 +403,9 @@ std::string mask_logged_secrets(const std::string& text, const Secrets& known) {
   return shown;
 }
 
-bool is_secret(std::string_view name, std::string_view value) {
+bool is_secret(std::string_view name, std::string_view value, TextKind kind) {
   const std::string normal = normal_name(name);
-  return names_a_secret(normal) && may_be_secret(value, {}) && (!may_name_a_method(normal) || is_distinctive(value));
+  return names_a_secret(normal) && may_be_secret(value, kind, {}) && !is_setting(normal, value);
 }
 
 std::vector<std::string> secrets_of_environment() {
@@ -345,10 +415,14 @@ std::vector<std::string> secrets_of_environment() {
     const std::string name = normal_name(up_to(text, "="));
     if (name == "etcdctl-user" && value.find(':') != not_found) secrets.emplace_back(value.substr(value.find(':') + 1));
     // Only in the environment is every long key a secret.
-    const bool is_key = name.ends_with("-key") && value.size() >= 12 && may_be_secret(value, {});
-    if (text.starts_with(secret_variable_prefix) || is_key || (name != "pwd" && is_secret(name, value)))
+    const bool is_key = name.ends_with("-key") && value.size() >= 12 && may_be_secret(value, TextKind::literal, {}) &&
+                        !is_setting(name, value);
+    if (text.starts_with(secret_variable_prefix) || is_key ||
+        (name != "pwd" && is_secret(name, value, TextKind::literal)))
       secrets.emplace_back(value);
-    for (const std::string_view secret : find_secrets_in(value, TextKind::log)) secrets.emplace_back(secret);
+    // Any other value may be prose, such as the message of a commit.
+    const TextKind kind = value.contains("://") && !value.contains(' ') ? TextKind::literal : TextKind::log;
+    for (const std::string_view secret : find_secrets_in(value, kind)) secrets.emplace_back(secret);
   }
   return secrets;
 }
@@ -356,9 +430,7 @@ std::vector<std::string> secrets_of_environment() {
 void declare_secrets_of_environment() { std::ranges::for_each(secrets_of_environment(), declare_secret); }
 
 void declare_secrets_in(std::string_view text, TextKind kind, const std::filesystem::path& directory) {
-  for (const std::string& secret : secrets_of_file(text, kind, directory)) {
-    if (kind != TextKind::source_code || is_distinctive(secret)) declare_secret(secret);
-  }
+  std::ranges::for_each(secrets_of_file(text, kind, directory), declare_secret);
 }
 
 void declare_secrets_of_file(const std::filesystem::path& file) {
@@ -381,17 +453,6 @@ std::vector<std::string_view> declare_logged_secrets(std::string_view text) {
     if (logged.size() < most_secrets && logged.emplace(secret).second) declare_secret(secret);
   }
   return found;
-}
-
-std::string mask_in_own_text(const std::string& text) {
-  const auto secrets = declared_secrets();
-  if (secrets->places_in(text).empty()) return text;
-  std::string shown = secrets->distinctive().masked(text);
-  for (const std::string_view named : find_secrets_in(text, TextKind::configuration)) {
-    const std::string masked = secrets->masked(std::string(named));
-    if (masked != named) shown.replace(static_cast<std::size_t>(named.data() - text.data()), named.size(), masked);
-  }
-  return shown;
 }
 
 }  // namespace faultline::live

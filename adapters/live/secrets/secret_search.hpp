@@ -4,7 +4,6 @@
 // and logs are searched more narrowly than configuration.
 #pragma once
 
-#include <cstdint>
 #include <filesystem>
 #include <string>
 #include <string_view>
@@ -14,7 +13,6 @@
 
 namespace faultline::live {
 
-enum class TextKind : std::uint8_t { configuration, source_code, log };
 // Source code or configuration, by the file's extension.
 TextKind kind_of_file(const std::filesystem::path& file);
 
@@ -24,12 +22,12 @@ std::vector<std::string_view> find_secrets_in(std::string_view text, TextKind ki
 // The same, and also those within its string literals, such as the templates of a description, without their escapes.
 std::vector<std::string> secrets_of_file(std::string_view text, TextKind kind, const std::filesystem::path& directory);
 // Whether the whole value of a setting with this name is one.
-bool is_secret(std::string_view name, std::string_view value);
+bool is_secret(std::string_view name, std::string_view value, TextKind kind);
 // Those of this process's variables.
 std::vector<std::string> secrets_of_environment();
 
 void declare_secrets_of_environment();
-// Declares those of secrets_of_file(). Of source code, it takes only the distinctive ones.
+// Declares those of secrets_of_file().
 void declare_secrets_in(std::string_view text, TextKind kind, const std::filesystem::path& directory = {});
 // The same for a file. It leaves out programs, and files of more than 1 MiB.
 void declare_secrets_of_file(const std::filesystem::path& file);
@@ -37,9 +35,6 @@ void declare_secrets_of_file(const std::filesystem::path& file);
 // masking slow, so a process takes at most 50. Returns all that it found.
 std::vector<std::string_view> declare_logged_secrets(std::string_view text);
 
-// For Faultline's own words, such as an error that quotes a command. A declared secret that is not distinctive may be
-// one of those words, so it is masked only behind its name.
-std::string mask_in_own_text(const std::string& text);
 // The text of a log without the known secrets, and without those that can be found in it.
 std::string mask_logged_secrets(const std::string& text, const Secrets& known);
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cctype>
 #include <cstdlib>
 #include <map>
@@ -31,23 +32,6 @@ std::string variable_holding(std::string_view name, const std::string& secret) {
   return variable;
 }
 
-SecretSpans secrets_in_value(std::string_view name, const std::string& value) {
-  if (is_secret(name, value)) return {{0, value.size()}};
-  SecretSpans spans;
-  const auto add = [&spans](std::size_t begin, std::size_t size) { spans[begin] = std::max(spans[begin], size); };
-  std::vector<std::string> known = secrets_of_environment();
-  for (const std::string_view secret : find_secrets_in(value, TextKind::configuration)) {
-    add(static_cast<std::size_t>(secret.data() - value.data()), secret.size());
-    known.emplace_back(secret);
-  }
-  // The shell may have put a variable's value here, and a command may repeat a secret without its name.
-  for (const std::string& secret : known) {
-    if (!is_distinctive(secret)) continue;
-    for (std::size_t at = value.find(secret); at != value.npos; at = value.find(secret, at + 1)) add(at, secret.size());
-  }
-  return spans;
-}
-
 struct SecretReference {
   std::size_t begin = 0, size = 0;
   std::string variable;
@@ -64,15 +48,40 @@ std::vector<SecretReference> references_in(const std::string& text) {
   return references;
 }
 
+SecretSpans secrets_in_value(std::string_view name, const std::string& value, TextKind kind) {
+  const std::vector<SecretReference> references = references_in(value);
+  SecretSpans spans;
+  const auto add = [&](std::size_t begin, std::size_t size) {
+    const auto overlaps = [&](const SecretReference& one) {
+      return one.begin < begin + size && begin < one.begin + one.size;
+    };
+    if (std::ranges::any_of(references, overlaps)) return;
+    declare_secret(value.substr(begin, size));
+    spans[begin] = std::max(spans[begin], size);
+  };
+  if (is_secret(name, value, kind)) add(0, value.size());
+  std::vector<std::string> known = secrets_of_environment();
+  for (const std::string_view secret : find_secrets_in(value, kind)) {
+    add(static_cast<std::size_t>(secret.data() - value.data()), secret.size());
+    known.emplace_back(secret);
+  }
+  // The shell may have put a variable's value here, and a command may repeat a secret without its name.
+  for (const std::string& secret : known) {
+    if (secret.size() < shortest_secret || is_ordinary_word(secret)) continue;
+    for (std::size_t at = value.find(secret); at != value.npos; at = value.find(secret, at + 1)) add(at, secret.size());
+  }
+  return spans;
+}
+
 }  // namespace
 
-std::string conceal_secrets(std::string_view name, const std::string& value) {
+std::string conceal_secrets(std::string_view name, const std::string& value, TextKind kind) {
+  if (const std::string revealed = reveal_secrets(value); is_public(revealed)) return revealed;
   std::string concealed;
   std::size_t copied = 0;
-  for (const auto [begin, size] : secrets_in_value(name, value)) {
-    const std::string secret = value.substr(begin, size);
-    declare_secret(secret);
+  for (const auto [begin, size] : secrets_in_value(name, value, kind)) {
     if (begin < copied) continue;
+    const std::string secret = value.substr(begin, size);
     concealed += fmt::format("{}<{}>", value.substr(copied, begin - copied), variable_holding(name, secret));
     copied = begin + size;
   }

@@ -9,12 +9,14 @@
 #include <string_view>
 #include <vector>
 
+#include "secrets.hpp"
+
 namespace faultline::live {
 
 inline constexpr std::string_view secret_variable_prefix = "FAULTLINE_SECRET_";
 
 // The value of the option or parameter `name`, with a reference in place of each secret. It declares them, too.
-std::string conceal_secrets(std::string_view name, const std::string& value);
+std::string conceal_secrets(std::string_view name, const std::string& value, TextKind kind);
 // The inverse. A reference stays if its variable is not set.
 std::string reveal_secrets(std::string text);
 // The variables to which the text refers, and which are not set.

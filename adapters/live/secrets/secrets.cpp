@@ -15,13 +15,28 @@
 #include "history/base/base64.hpp"
 #include "history/base/hex.hpp"
 #include "history/base/phrases.hpp"
+#include "secret_search.hpp"
 
 namespace faultline::live {
 namespace {
 
-constexpr std::size_t shortest_secret = 4;
 constexpr std::size_t longest_escape = 8;  // of one byte
-constexpr std::string_view lower_case_letters = "abcdefghijklmnopqrstuvwxyz", decimal_digits = "0123456789";
+constexpr std::size_t longest_word = 12;
+constexpr std::size_t longest_name = 64;  // of a secret, with the punctuation behind it
+
+bool consists_of(std::string_view text, std::string_view characters) {
+  return text.find_first_not_of(characters) == std::string_view::npos;
+}
+
+// Random letters often have more consonants in a row than words do.
+bool is_pronounceable(std::string_view letters) {
+  constexpr std::size_t longest_abbreviation = 6, most_consonants = 4;
+  std::size_t consonants = 0;
+  return letters.size() <= longest_abbreviation || std::ranges::all_of(letters, [&](char letter) {
+           consonants = std::string_view("aeiouyAEIOUY").contains(letter) ? 0 : consonants + 1;
+           return consonants <= most_consonants;
+         });
+}
 
 bool is_alphanumeric(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0; }
 
@@ -73,14 +88,14 @@ struct ChangingSecret {
 
 struct DeclaredSecrets {
   void add(std::string_view secret) {
-    if (!values.emplace(secret).second) return;
+    if (public_values.contains(secret) || !values.emplace(secret).second) return;
     auto more = std::make_shared<Secrets>(*secrets);
     more->add(secret);
     secrets = std::move(more);
   }
 
   std::mutex mutex;
-  std::set<std::string> values;
+  std::set<std::string, std::less<>> values, public_values;
   std::map<std::string, ChangingSecret> changing;  // by source
   std::shared_ptr<const Secrets> secrets = std::make_shared<Secrets>();
 };
@@ -92,9 +107,13 @@ DeclaredSecrets& secrets_of_this_process() {
 
 }  // namespace
 
-bool is_distinctive(std::string_view secret) {
-  return secret.size() >= shortest_secret && secret.find_first_not_of(lower_case_letters) != secret.npos &&
-         secret.find_first_not_of(decimal_digits) != secret.npos;
+bool is_ordinary_word(std::string_view text) {
+  constexpr std::size_t longest_number = 7;
+  constexpr std::string_view lower_case = "abcdefghijklmnopqrstuvwxyz", upper_case = "ABCDEFGHIJKLMNOPQRSTUVWXYZ";
+  if (consists_of(text, "0123456789")) return text.size() <= longest_number;
+  const bool has_letters_alone =
+      consists_of(text, upper_case) || consists_of(text.substr(upper_case.contains(text.front()) ? 1 : 0), lower_case);
+  return has_letters_alone && text.size() <= longest_word && is_pronounceable(text);
 }
 
 void Secrets::add_form(std::string form, std::size_t least_bytes) {
@@ -105,13 +124,17 @@ void Secrets::add_form(std::string form, std::size_t least_bytes) {
 void Secrets::add(std::string_view secret) {
   constexpr std::size_t shortest_base64 = 7;
   if (secret.size() < shortest_secret) return;
+  for (std::size_t offset = 0; offset < 3; ++offset) add_form(base64_digits_of(secret, offset), shortest_base64);
+  if (is_ordinary_word(secret)) {
+    words_.emplace(secret);
+    return;
+  }
   for (std::string& line : split(secret, '\n')) add_form(std::move(line), shortest_secret);
   for (const char quote : {'\0', '"', '\''}) add_form(escape_controls(secret, quote), shortest_secret);
   for (const std::string_view kept : {"", "-._~", "-._~/", "-._*", "-._~!*'()"}) {
     for (const bool in_upper_case : {true, false})
       add_form(percent_encoded(secret, kept, in_upper_case), shortest_secret);
   }
-  for (std::size_t offset = 0; offset < 3; ++offset) add_form(base64_digits_of(secret, offset), shortest_base64);
   const std::string in_ascii = nlohmann::json(secret).dump(-1, ' ', true, nlohmann::json::error_handler_t::replace);
   add_form(in_ascii.substr(1, in_ascii.size() - 2), shortest_secret);
   // With fewer letters and digits than this, ordinary text would match.
@@ -134,25 +157,24 @@ void Secrets::allow_those_made_of(std::string_view characters) {
   std::erase_if(escapable_, [&](const std::string& secret) { return std::ranges::all_of(secret, can_match); });
 }
 
-Secrets Secrets::distinctive() const {
-  Secrets fewer = *this;
-  for (std::set<std::string>* texts : {&fewer.forms_, &fewer.escapable_})
-    std::erase_if(*texts, [](const std::string& text) { return !is_distinctive(text); });
-  return fewer;
-}
-
 std::size_t Secrets::longest() const {
-  std::size_t size = 0;
+  std::size_t size = words_.empty() ? 0 : longest_name + longest_word;
   for (const std::string& form : forms_) size = std::max(size, form.size());
   for (const std::string& secret : escapable_) size = std::max(size, longest_escape * secret.size());
   return size;
 }
 
 // One secret may be a part of another, so all are looked for in the original.
-Secrets::Places Secrets::places_in(std::string_view text) const {
+Secrets::Places Secrets::places_in(std::string_view text, TextKind kind) const {
   constexpr std::string_view clip_mark = "… (";
   Places places;
   if (empty()) return places;
+  if (std::ranges::any_of(words_, [text](const std::string& word) { return text.contains(word); })) {
+    for (const std::string_view named : find_secrets_in(text, kind)) {
+      const auto begin = static_cast<std::size_t>(named.data() - text.data());
+      if (words_.contains(named)) places.emplace(begin, begin + named.size());
+    }
+  }
   for (const std::string& secret : escapable_) find_escaped(text, secret, places);
   for (const std::string& form : forms_) {
     for (std::size_t at = text.find(form); at != std::string::npos; at = text.find(form, at + 1))
@@ -167,8 +189,8 @@ Secrets::Places Secrets::places_in(std::string_view text) const {
   return places;
 }
 
-std::string Secrets::masked(std::string text) const {
-  for (const auto& [begin, end] : places_in(text))
+std::string Secrets::masked(std::string text, TextKind kind) const {
+  for (const auto& [begin, end] : places_in(text, kind))
     std::replace_if(text.data() + begin, text.data() + end, [](char c) { return c != '\n'; }, '*');
   return text;
 }
@@ -177,6 +199,22 @@ void declare_secret(std::string_view secret) {
   DeclaredSecrets& declared = secrets_of_this_process();
   const std::lock_guard lock(declared.mutex);
   declared.add(secret);
+}
+
+void declare_public(std::string_view value) {
+  DeclaredSecrets& declared = secrets_of_this_process();
+  const std::scoped_lock lock(declared.mutex);
+  declared.public_values.emplace(value);
+  if (declared.values.erase(std::string(value)) == 0) return;
+  auto others = std::make_shared<Secrets>();
+  for (const std::string& secret : declared.values) others->add(secret);
+  declared.secrets = std::move(others);
+}
+
+bool is_public(std::string_view value) {
+  DeclaredSecrets& declared = secrets_of_this_process();
+  const std::scoped_lock lock(declared.mutex);
+  return declared.public_values.contains(value);
 }
 
 void declare_changing_secret(const std::string& source, std::function<std::string()> read) {

@@ -2,7 +2,7 @@
 
 #include <fstream>
 
-#include "adapters/live/secrets/secret_search.hpp"
+#include "adapters/live/secrets/secrets.hpp"
 #include "adapters/platform/outputs.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/system.hpp"
@@ -32,7 +32,7 @@ std::vector<std::pair<std::string, std::string>> hashes_of(const std::filesystem
 
 // These fields quote the run's options and commands. All others come from its record, which is masked as it is written.
 void mask_quoted_options(ReportInput& input) {
-  const auto mask = [](std::string& text) { text = live::mask_in_own_text(text); };
+  const auto mask = [](std::string& text) { text = live::mask_secrets(text); };
   mask(input.failure);
   std::ranges::for_each(input.model_options, mask);
   if (!input.run) return;

@@ -37,7 +37,7 @@ class Secrets(AsAUser):
     def test_a_password_that_is_a_common_word_changes_no_verdict(self):
         self.environment['LOGIN'] = 'panic'
         result = json.loads(self.sh('faultline run --system kv --set plant=panic --time-limit 3s --json', 1))
-        self.assertIn('*****: login ***** refused', result['reason'])
+        self.assertIn('panic: login panic refused', result['reason'])
         objects = ROOT / 'tests/adapters/features/stores/objects.py'
         self.write('s.toml', f'parameters.login.environment = "LOGIN"\nnode.start = ["python3", "{objects}", "serve", "{{client}}"]\n'
                              f'client.run = ["python3", "{objects}", "client", "{{client}}"]\n')

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
 #include <fstream>
 
 #include "adapters/description/globs.hpp"
@@ -65,19 +67,16 @@ std::optional<std::string> text_to_copy(const systems::Description& system, cons
   return std::move(text).value();
 }
 
-// A password that is a plain word may also be the name of a variable or a function. It is then masked only as a literal.
-std::string with_names_restored(const std::string& source, std::string masked) {
-  const auto is_quote = [&](std::size_t at) { return at < source.size() && (source[at] == '"' || source[at] == '\''); };
-  std::map<std::string, bool> is_name;
-  for (std::size_t begin = 0, end = 0; (begin = masked.find('*', end)) != std::string::npos;) {
-    end = std::min(masked.find_first_not_of('*', begin), masked.size());
-    const std::string word = source.substr(begin, end - begin);
-    if (word.find_first_not_of("abcdefghijklmnopqrstuvwxyz") != std::string::npos) continue;
-    const auto is_followed_by = [&](const char* syntax) { return source.find(word + syntax) != std::string::npos; };
-    if (!is_name.contains(word)) is_name[word] = std::ranges::any_of(std::array{" = ", " := ", "("}, is_followed_by);
-    if (is_name[word] && !(begin > 0 && is_quote(begin - 1) && is_quote(end))) masked.replace(begin, word.size(), word);
-  }
-  return masked;
+bool has_only_our_words(const fs::path& file) {
+  constexpr std::array<std::string_view, 4> names{"clock.json", "progress.json", "schedule.json",
+                                                  runner::given_schedule_file};
+  return file.extension() == ".arrivals" || std::ranges::contains(names, file.filename().string());
+}
+
+// The offset of the quote that closes the string of JSON that begins there; the size of the text if it has none.
+std::size_t end_of_json_string(std::string_view text, std::size_t begin) {
+  while (begin < text.size() && text[begin] != '"') begin += text[begin] == '\\' ? 2 : 1;
+  return std::min(begin, text.size());
 }
 
 std::set<fs::path> files_of(const systems::Description& system, const cli::Request& run) {
@@ -100,7 +99,7 @@ std::vector<fs::path> logs_of(const fs::path& run) {
 
 }  // namespace
 
-std::string Bundler::masked(const std::string& text) const { return live::mask_logged_secrets(text, everywhere_); }
+std::string Bundler::masked(const std::string& text) const { return live::mask_logged_secrets(text, secrets_); }
 
 std::string Bundler::masked_json(std::string text) const {
   const std::string all = masked(text);
@@ -111,8 +110,12 @@ std::string Bundler::masked_json(std::string text) const {
           std::min<std::size_t>(at + 1 < text.size() && text[at + 1] == 'u' ? 6 : 2, text.size() - at);
       if (all[at] == '*') text.replace(at, size, size, '*');
       at += size - 1;
+    } else if (text[at] == '"' && is_in_string) {
+      is_in_string = false;
     } else if (text[at] == '"') {
-      is_in_string = !is_in_string;
+      const std::size_t end = end_of_json_string(text, at + 1);
+      is_in_string = text.compare(end, 2, "\":") != 0;
+      if (!is_in_string) at = end;
     } else if (is_in_string) {
       text[at] = all[at];
     }
@@ -166,12 +169,10 @@ Result<void> Bundler::find_secrets(const systems::Description* system) {
   const fs::path directory = system != nullptr ? system->file.parent_path() : run_;
   if (system != nullptr) systems::declare_secrets(*system);
   declare_logged_secrets();
-  everywhere_ = *live::declared_secrets();
-  in_files_ = everywhere_.distinctive();
+  secrets_ = *live::declared_secrets();
   const auto search = [&](const std::string& text, live::TextKind kind) {
     for (const std::string& secret : live::secrets_of_file(text, kind, directory)) {
-      in_files_.add(secret);
-      everywhere_.add(secret);
+      if (!live::is_public(secret)) secrets_.add(secret);
     }
   };
   if (const auto text = read_file(run_ / systems::record_file)) search(text.value(), live::TextKind::configuration);
@@ -181,7 +182,7 @@ Result<void> Bundler::find_secrets(const systems::Description* system) {
   const auto password = read_file(recorded_.password_file());
   if (!password)
     return Error::environment(password.error().message, "bundle needs the password to remove it from the logs");
-  everywhere_.add(password.value().substr(0, password.value().find_first_of("\r\n")));
+  secrets_.add(password.value().substr(0, password.value().find_first_of("\r\n")));
   return {};
 }
 
@@ -196,8 +197,8 @@ Result<void> Bundler::copy_file(const fs::path& from, const fs::path& name) cons
   if (std::error_code ignored; !fs::exists(from, ignored)) return {};
   auto text = read_file(from);
   if (!text) return text.error();
-  if (name.extension() == ".arrivals") return write(name, text.value());  // numbers alone
-  if (name == systems::record_file) return write(name, everywhere_.masked(std::move(text).value()));
+  if (has_only_our_words(name)) return write(name, text.value());
+  if (name == systems::record_file) return write(name, secrets_.masked(std::move(text).value()));
   const bool is_json = name.extension() == ".json" || name.extension() == ".jsonl";
   return write(name, is_json ? masked_json(std::move(text).value()) : masked(text.value()));
 }
@@ -223,9 +224,7 @@ Result<void> Bundler::copy_system(const systems::Description& system) {
       continue;
     }
     if (file != system.file) sources += text.value() + "\n";
-    std::string copy = in_files_.masked(text.value());
-    if (live::kind_of_file(file) == live::TextKind::source_code)
-      copy = with_names_restored(text.value(), std::move(copy));
+    const std::string copy = secrets_.masked(text.value(), live::kind_of_file(file));
     if (auto written = write("system" / name, copy); !written) return written;
     fs::permissions(out_ / "system" / name, fs::status(file, error).permissions(), error);
     if (error) return Error::environment(fmt::format("{}: {}", (out_ / "system" / name).string(), error.message()));

@@ -18,7 +18,7 @@ class Bundler {
 
   // For a log, or text that quotes one.
   [[nodiscard]] std::string masked(const std::string& text) const;
-  // The same within the strings of JSON, so that it stays valid.
+  // The same within the strings of JSON other than its keys, so that it stays valid.
   [[nodiscard]] std::string masked_json(std::string text) const;
   [[nodiscard]] const std::vector<std::string>& left_out() const { return left_out_; }
   // Files that the system seems to need, and that its description does not list.
@@ -36,8 +36,7 @@ class Bundler {
 
   const std::filesystem::path run_, out_;
   cli::Request recorded_;
-  // A variable's value that equals a word of the configuration, as PGPASSWORD=postgres does, gives nothing away there.
-  live::Secrets in_files_, everywhere_;
+  live::Secrets secrets_;
   std::vector<std::string> left_out_, unlisted_;
   std::optional<Error> damage_;
 };

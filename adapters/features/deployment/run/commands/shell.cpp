@@ -65,7 +65,7 @@ std::vector<std::string> shell_command(const std::string& command, Variables var
 }
 
 std::string shown_program(const std::string& command) {
-  std::istringstream words(live::mask_in_own_text(command));
+  std::istringstream words(live::mask_secrets(command));
   std::string program, argument;
   while (words >> std::quoted(program, '\'') && program.contains('=')) {
   }
