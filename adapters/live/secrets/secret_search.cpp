@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <cstdint>
 #include <fstream>
 #include <initializer_list>
 #include <mutex>
@@ -58,6 +59,20 @@ bool names_a_secret(const std::string& name) {
                   "requirepass", "masterauth", "apikey", "api-key", "access-key", "private-key", "key-data"});
 }
 
+// As `password-file` and `keyfile` do, and `token` may. REQUIRES: a normal name.
+bool may_name_file_of_secret(std::string name) {
+  if (names_a_secret(name)) return true;
+  if (name.contains("pub") || !(name.ends_with("file") || name.ends_with("path"))) return false;
+  name.resize(name.size() - std::string_view("file").size());
+  if (name.ends_with('-')) name.pop_back();
+  return name.ends_with("key") || names_a_secret(name);
+}
+
+// As in `TOKEN_ENV = "STORE_TOKEN"`.
+bool is_name_of_variable(std::string_view text) {
+  return text.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ_") == not_found && names_a_secret(normal_name(text));
+}
+
 bool is_number(std::string_view text) { return text.find_first_not_of("0123456789") == not_found; }
 
 // Whether the value under this secret's name says how to log in, as in --auth=basic, or where the key is.
@@ -96,7 +111,7 @@ bool is_placeholder(std::string_view value, TextKind kind) {
 bool may_be_secret(std::string_view value, TextKind kind, const std::filesystem::path& directory) {
   constexpr std::size_t longest_path = 255;
   if (value.empty() || is_placeholder(value, kind)) return false;
-  if (kind == TextKind::source_code && is_ordinary_word(value)) return false;
+  if (kind == TextKind::source_code && (is_ordinary_word(value) || is_name_of_variable(value))) return false;
   if (is_among(normal_name(value), {"true", "false", "on", "off", "yes", "no", "null", "none", "required", "optional"}))
     return false;
   const bool may_be_path = value.size() <= longest_path && value.find_first_of("./") != not_found;
@@ -361,6 +376,35 @@ class SecretSearch {
   std::optional<ShortOption> short_option_;  // that the last program takes
 };
 
+// Nothing for a file that is larger, or is no text.
+std::string text_of_small_file(const std::filesystem::path& file, std::uintmax_t most_bytes) {
+  std::error_code error;
+  const std::uintmax_t bytes = std::filesystem::file_size(file, error);
+  if (error || bytes > most_bytes) return {};
+  std::string text(bytes, '\0');
+  std::ifstream(file, std::ios::binary).read(text.data(), std::ssize(text));
+  return text.contains('\0') ? std::string() : text;
+}
+
+// The contents of the files that the text names under the name of a secret. One of several lines with blanks is
+// configuration instead, or a certificate.
+std::vector<std::string> secrets_in_named_files(std::string_view text, const std::filesystem::path& directory) {
+  constexpr std::uintmax_t most_bytes = 4096;
+  constexpr std::string_view here = "{here}/";
+  std::vector<std::string> secrets;
+  for (auto begin = text.begin(), end = begin;
+       (begin = std::find_if(end, text.end(), is_name_character)) != text.end();) {
+    end = std::find_if_not(begin, text.end(), is_name_character);
+    if (!may_name_file_of_secret(normal_name({begin, end}))) continue;
+    std::string_view file = assignment_in({end, text.end()}).value;
+    if (file.starts_with(here)) file.remove_prefix(here.size());
+    std::string content = text_of_small_file(directory / file, most_bytes);
+    content.resize(content.find_last_not_of(" \r\n") + 1);
+    if (!content.empty() && !(content.contains(' ') && content.contains('\n'))) secrets.push_back(std::move(content));
+  }
+  return secrets;
+}
+
 std::string without_backslashes(std::string_view text) {
   std::string plain;
   for (std::size_t at = 0; at < text.size(); ++at) {
@@ -387,6 +431,7 @@ std::vector<std::string_view> find_secrets_in(std::string_view text, TextKind ki
 
 std::vector<std::string> secrets_of_file(std::string_view text, TextKind kind, const std::filesystem::path& directory) {
   std::vector<std::string> secrets;
+  if (kind == TextKind::configuration) secrets = secrets_in_named_files(text, directory);
   for (const std::string_view secret : find_secrets_in(text, kind, directory)) {
     secrets.emplace_back(secret);
     secrets.push_back(without_backslashes(secret));
@@ -435,12 +480,7 @@ void declare_secrets_in(std::string_view text, TextKind kind, const std::filesys
 
 void declare_secrets_of_file(const std::filesystem::path& file) {
   constexpr std::uintmax_t most_bytes = 1 << 20;
-  std::error_code error;
-  const std::uintmax_t bytes = std::filesystem::file_size(file, error);
-  if (error || bytes > most_bytes) return;
-  std::string text(bytes, '\0');
-  std::ifstream(file, std::ios::binary).read(text.data(), std::ssize(text));
-  if (!text.contains('\0')) declare_secrets_in(text, kind_of_file(file), file.parent_path());
+  declare_secrets_in(text_of_small_file(file, most_bytes), kind_of_file(file), file.parent_path());
 }
 
 std::vector<std::string_view> declare_logged_secrets(std::string_view text) {

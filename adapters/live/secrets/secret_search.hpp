@@ -20,6 +20,7 @@ TextKind kind_of_file(const std::filesystem::path& file);
 std::vector<std::string_view> find_secrets_in(std::string_view text, TextKind kind,
                                               const std::filesystem::path& directory = {});
 // The same, and also those within its string literals, such as the templates of a description, without their escapes.
+// If a configuration names the file of a secret, as with --password-file, the content of that file is one too.
 std::vector<std::string> secrets_of_file(std::string_view text, TextKind kind, const std::filesystem::path& directory);
 // Whether the whole value of a setting with this name is one.
 bool is_secret(std::string_view name, std::string_view value, TextKind kind);

@@ -137,6 +137,8 @@ void Secrets::add(std::string_view secret) {
   }
   const std::string in_ascii = nlohmann::json(secret).dump(-1, ' ', true, nlohmann::json::error_handler_t::replace);
   add_form(in_ascii.substr(1, in_ascii.size() - 2), shortest_secret);
+  // The login `postgres:postgres` would match `postgres://postgres`.
+  if (std::ranges::all_of(split(secret, ':'), is_ordinary_word)) return;
   // With fewer letters and digits than this, ordinary text would match.
   if (std::ranges::count_if(secret, is_alphanumeric) >= 6)
     escapable_.emplace(std::ranges::find_if(secret, is_alphanumeric), secret.end());

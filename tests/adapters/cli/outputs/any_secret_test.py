@@ -113,6 +113,18 @@ class AnySecret(AsAUser):
         for stored in 'finding', 'regressions':
             self.expect(f'faultline replay {stored} --tries 1', 1, 'recurred')
 
+    def test_the_file_of_a_password_is_masked_in_the_log_and_the_bundle(self):
+        self.write('store/pw.txt', 'File5ecret\n')
+        self.write('store/cluster.key', 'FirstLine5ecret\nSecondLine5ecret\n')
+        self.write('store/server.py', "TOKEN_ENV = 'STORE_TOKEN'\nprint(open(__file__.replace('server.py', 'pw.txt')).read())\n" + SERVER)
+        self.edit('store/system.toml', '"{flags}"', '"--password-file=./pw.txt", "--keyfile", "{here}/cluster.key", '
+                                                    '"--db=postgres://postgres:postgres@{host}/postgres"')
+        self.sh('faultline run --system store --out out/runs', 1)
+        self.sh('faultline bundle out/runs/latest --out out/bundle; cmp store/server.py out/bundle/system/server.py')
+        self.assertNotIn('5ecret', self.written())
+        self.assertIn(f'"--db=postgres://{"*" * 17}@{{host}}/postgres"', self.read('out/bundle/system/system.toml'))
+        self.expect('faultline replay out/bundle --tries 1', 1, 'recurred')
+
     def test_a_number_and_a_long_phrase_are_secrets_and_a_word_is_masked_behind_its_name(self):
         self.environment['DB_PASSWORD'] = 'alongphraseinlowercase'
         self.sh('faultline run --system store --set "flags=--user root:48151623 --secret=swordfish"', 1)
