@@ -1,8 +1,11 @@
 """What operators do to a running etcd while faultline tests it."""
 import hashlib
 import json
+import re
 import shutil
 import socket
+import subprocess
+import tomllib
 
 from as_a_user import ROOT, AsAUser, needs_root
 from running_etcd import ALL, ONE, RunningEtcd
@@ -34,6 +37,14 @@ class Options(AsAUser):
         self.write('own.toml', '[actions.a]\nrun = "true"\nfor = 5\non = "boss"\nundoo = ""')
         self.expect(f'{ONE} --actions-file own.toml', 64, "own.toml:3:7: error: .*duration.*:4:6: .*leader.*:5:1: error: unknown key 'undoo'; did you mean 'undo'")
         self.assertFalse((self.folder / 'runs').exists())
+
+    def test_the_container_of_a_partition_ends_by_itself_if_it_is_never_told_to_strike(self):
+        action = tomllib.loads((ROOT / 'adapters/cli/actions/kubectl.toml').read_text())['actions']['partition']['run']
+        # The kubelet takes $$ in a container's command for an escaped $.
+        self.write('container.sh', re.search(r"-- sh -c '([^']+)'", action)[1].replace('$$', '$').replace('sleep 120', ':'))
+        container = self.start('sh container.sh', stdin=subprocess.PIPE)
+        self.addCleanup(container.stdin.close)
+        container.wait(60)
 
     def test_an_undo_without_a_wait_is_shown_without_a_time_and_keeps_the_consent_of_version_0_3(self) -> None:
         self.write('own.toml', '[actions.a]\nrun = "true"\nundo = "true"')
