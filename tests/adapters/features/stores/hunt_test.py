@@ -145,6 +145,8 @@ class Findings(WithStore):
         self.assertRegex(self.read('finding/README.md'), r'(?s)## Steps.*\d\. n1 is killed, for .*client \d+ completes read')
         self.expect('faultline bundle runs/latest', 64, 'already exists')
         self.sh('''echo '# password = "start"' >>runs/latest/description.toml''')
+        self.sh('faultline bundle runs/latest --out whole; grep "^start = " whole/system/system.toml')
+        self.sh('''echo '# password = "start = "' >>runs/latest/description.toml''')
         self.expect('faultline bundle runs/latest --out damaged', 0, 'cannot be replayed until its description is repaired')
         self.sh('mkdir elsewhere; mv finding elsewhere; rm store.py; cd elsewhere/finding; faultline verify history.jsonl certificate.json')
         self.sh('cd elsewhere/finding; faultline replay . --tries 5', 1)
