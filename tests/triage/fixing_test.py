@@ -119,10 +119,10 @@ class Fixing(WithStore):
         self.sh('faultline bundle found')
         self.assertEqual(json.loads(self.read('finding/messages.jsonl'))['body'], '{"password":"*********","term":2}')
 
-    def test_a_password_that_is_also_a_name_in_the_source_is_masked_only_as_a_literal(self):
-        self.write('store/bugs.py', self.read('store/bugs.py') + "PASSWORD = 'admin'\nadmin = 1\nTOKEN = 'hunter'  # hunter\n")
+    def test_a_literal_in_the_source_is_masked_unless_it_is_a_plain_word(self):
+        self.write('store/bugs.py', self.read('store/bugs.py') + "PASSWORD = 'admin'\nadmin = 1\nTOKEN = 'hunter2'  # hunter2\n")
         self.bundle_crash()
-        self.assertIn("PASSWORD = '*****'\nadmin = 1\nTOKEN = '******'  # ******", self.read('finding/system/bugs.py'))
+        self.assertIn("PASSWORD = 'admin'\nadmin = 1\nTOKEN = '*******'  # *******", self.read('finding/system/bugs.py'))
 
     def test_runs_that_did_not_start_or_failed_in_a_new_way_confirm_nothing(self):
         self.bundle_crash()
